@@ -2,15 +2,13 @@ import type { DirectoryId } from '../base/brands.ts';
 import { limits } from '../base/limits.ts';
 import { Slices } from '../base/slices.ts';
 import type { Transport, TransportEvents } from '../base/transport.ts';
-import { Dispatcher } from '../broker/dispatch.ts';
-import { FetchSessionCache, type MovedSession } from '../broker/fetch-sessions.ts';
+import { FetchSessionCache } from '../broker/fetch-sessions.ts';
 import type { GroupQuestion } from '../broker/group-questions.ts';
-import { brokerHandlers } from '../broker/handlers/table.ts';
 import type { PartitionQuestion } from '../broker/partition-questions.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
-import { type ConnectionAdmission, Connections } from '../connections/connections.ts';
-import type { ConnectionMoves, MovedConnection } from '../connections/moved-connection.ts';
+import type { ConnectionAdmission, Connections } from '../connections/connections.ts';
+import type { MovedConnection } from '../connections/moved-connection.ts';
 import { LoadedIndexes } from '../log/loaded-indexes.ts';
 import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
@@ -19,7 +17,6 @@ import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
-import { ConnectionCounts } from '../net/connection-counts.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Arena } from '../ring/arena.ts';
@@ -48,6 +45,7 @@ import { ProduceRouter } from './produce/produce-router.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
 import { ShardAccess } from './shard-access.ts';
 import { ShardConfig } from './shard-config.ts';
+import { shardConnections } from './shard-connections.ts';
 import { ShardDeltas } from './shard-deltas.ts';
 import { HeapBudget, ShardIngress } from './shard-ingress.ts';
 import { shardServices } from './shard-services.ts';
@@ -376,48 +374,20 @@ export class Shard {
   }
 
   private createConnections(memory: ShardIngress, requestTurn: () => void): Connections {
-    const { clock, clientLog: logger, random } = this.environment;
+    const { start, environment, config, access, metrics, pulse, shortage } = this;
     const services = this.createServices();
-    const { lostClients, quotas } = services;
-    const dispatcher = new Dispatcher({ rows: brokerHandlers(services), logger, lostClients, quotas });
-    const { values } = this.config.effective;
-    const counts = new ConnectionCounts(this.start.connectionCounts, this.mesh.self, () => ({
-      maxConnections: this.config.number('max.connections'),
-      maxConnectionsPerIp: this.config.number('max.connections.per.ip'),
-      perIpOverrides: this.config.perIpOverrides,
-      ceiling: this.start.connectionCeiling,
-      keptForBrokers: this.config.brokersHaveListener
-        ? Math.ceil(this.start.connectionCeiling * limits.connectionShareOfBrokers)
-        : 0,
-      mostWaiting: limits.waitingConnections,
-    }));
-    const requestsAtOnce = Math.max(1, Math.ceil(values.number('queued.max.requests') / this.start.shards));
-    const idleMs = (): number => this.config.number('connections.max.idle.ms');
-    return new Connections({
+    return shardConnections({
+      start,
+      environment,
+      config,
+      access,
+      metrics,
+      pulse,
+      shortage,
       memory,
-      dispatcher,
-      clock,
-      logger,
-      metrics: this.metrics,
-      counts,
-      random,
-      pulse: this.pulse,
-      requestsAtOnce,
-      idleMs,
-      isOfBrokers: (listenerName) => this.config.isOfBrokers(listenerName),
-      delayMs: (address) => this.access.delayMs(address),
-      authorizer: this.access.authorizer,
-      isMemoryShort: () => this.shortage.isNow,
+      services,
       requestTurn,
-      moves: this.connectionMoves(),
     });
-  }
-
-  private connectionMoves(): ConnectionMoves | undefined {
-    const { giveConnection } = this.environment;
-    if (giveConnection === undefined || this.start.shards === 1) return undefined;
-    const takeSession = (id: number): MovedSession | undefined => this.fetchSessions.take(id);
-    return { self: this.mesh.self, shards: this.start.shards, give: giveConnection, takeSession };
   }
 
   private createServices(): BrokerServices {

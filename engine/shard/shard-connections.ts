@@ -1,0 +1,77 @@
+import { limits } from '../base/limits.ts';
+import { Dispatcher } from '../broker/dispatch.ts';
+import { brokerHandlers } from '../broker/handlers/table.ts';
+import type { BrokerServices } from '../broker/services.ts';
+import { Connections } from '../connections/connections.ts';
+import type { ConnectionMoves } from '../connections/moved-connection.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import { ConnectionCounts } from '../net/connection-counts.ts';
+import type { MemoryShortage } from '../threads/memory-shortage.ts';
+import type { Pulse } from '../threads/pulse.ts';
+import type { ShardAccess } from './shard-access.ts';
+import type { ShardConfig } from './shard-config.ts';
+import type { ShardIngress } from './shard-ingress.ts';
+import type { ShardEnvironment, ShardStart } from './shard-start.ts';
+
+/** The parts of a shard that its connections use. */
+export interface ConnectionParts {
+  readonly start: ShardStart;
+  readonly environment: ShardEnvironment;
+  readonly config: ShardConfig;
+  readonly access: ShardAccess;
+  readonly metrics: Metrics;
+  readonly pulse: Pulse;
+  readonly shortage: MemoryShortage;
+  readonly memory: ShardIngress;
+  readonly services: BrokerServices;
+  readonly requestTurn: () => void;
+}
+
+/** Makes a shard's connections, with their limits and the handlers of their requests. */
+export function shardConnections(parts: ConnectionParts): Connections {
+  const { start, config, access, shortage, services, memory, metrics, pulse, requestTurn } = parts;
+  const { clock, clientLog: logger, random } = parts.environment;
+  const { lostClients, quotas } = services;
+  return new Connections({
+    memory,
+    dispatcher: new Dispatcher({ rows: brokerHandlers(services), logger, lostClients, quotas }),
+    clock,
+    logger,
+    metrics,
+    counts: connectionCounts(parts),
+    random,
+    pulse,
+    requestsAtOnce: Math.max(1, Math.ceil(config.effective.values.number('queued.max.requests') / start.shards)),
+    idleMs: () => config.number('connections.max.idle.ms'),
+    isOfBrokers: (listenerName) => config.isOfBrokers(listenerName),
+    delayMs: (address) => access.delayMs(address),
+    authorizer: access.authorizer,
+    isMemoryShort: () => shortage.isNow,
+    requestTurn,
+    moves: connectionMoves(parts),
+  });
+}
+
+function connectionCounts({ start, config, services }: ConnectionParts): ConnectionCounts {
+  return new ConnectionCounts(start.connectionCounts, services.shard, () => ({
+    maxConnections: config.number('max.connections'),
+    maxConnectionsPerIp: config.number('max.connections.per.ip'),
+    perIpOverrides: config.perIpOverrides,
+    ceiling: start.connectionCeiling,
+    keptForBrokers: config.brokersHaveListener
+      ? Math.ceil(start.connectionCeiling * limits.connectionShareOfBrokers)
+      : 0,
+    mostWaiting: limits.waitingConnections,
+  }));
+}
+
+function connectionMoves({ start, environment, services }: ConnectionParts): ConnectionMoves | undefined {
+  const { giveConnection: give } = environment;
+  if (give === undefined || start.shards === 1) return undefined;
+  return {
+    self: start.memory.mesh.self,
+    shards: start.shards,
+    give,
+    takeSession: (id) => services.fetchSessions.take(id),
+  };
+}

@@ -8,6 +8,8 @@ import { costOf, type FileCosts } from './file-costs.ts';
 
 /** A test that wants a program which may be missing says so through this file, directly or by way of a helper. */
 const wantOfPrograms = 'test/support/nodes/skip.ts';
+/** Starts Apache Kafka only for tests that ask for it, and these look for Java themselves. */
+const wantsOnRequest = 'test/support/nodes/cluster.ts';
 /** In the short run whatever they cost: a killed node, a cluster that loses its leader, and the simulator. */
 export const alwaysShort: ReadonlySet<string> = new Set([
   'test/crash/kill-nine.test.ts',
@@ -50,6 +52,7 @@ export function selectFiles(files: readonly string[], needing: ReadonlySet<strin
 export function filesNeedingPrograms(): ReadonlySet<string> {
   const importers = new Map<string, string[]>();
   for (const file of globSync('test/**/*.ts', { cwd: repositoryRoot })) {
+    if (file === wantsOnRequest) continue;
     for (const { target } of importsOf(file, readSource(file))) {
       if (target?.startsWith('test/')) importers.set(target, [...(importers.get(target) ?? []), file]);
     }

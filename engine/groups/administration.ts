@@ -3,10 +3,11 @@ import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { DeletableGroupResult } from '../protocol/generated/delete-groups-response.js';
 import type { DescribedGroup, DescribedGroupMember } from '../protocol/generated/describe-groups-response.js';
+import type { ListedGroup } from '../protocol/generated/list-groups-response.js';
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './classic-member.ts';
-import { deleteConsumerGroup, listConsumerGroups } from './consumer/administration.ts';
+import { ofOtherType } from './lookup.ts';
 import { removePendingJoin } from './rebalance.ts';
 import { appendInBatches, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
@@ -18,7 +19,9 @@ export function describeGroups(context: GroupContext, groupIds: readonly string[
   const described = groupIds.map((groupId): Init<DescribedGroup> => {
     const group = context.groups.get(groupId);
     if (group === undefined || group.state === 'Dead') {
-      return { groupId, groupState: 'Dead', errorCode: errorCode.GROUP_ID_NOT_FOUND };
+      const isOther = context.batched.get(groupId)?.isRecorded === true;
+      const errorMessage = isOther ? ofOtherType('classic', groupId).errorMessage : null;
+      return { groupId, groupState: 'Dead', errorCode: errorCode.GROUP_ID_NOT_FOUND, errorMessage };
     }
     return describe(group);
   });
@@ -57,9 +60,14 @@ export function listGroups(
 ): void {
   const states = new Set(statesFilter.map((state) => state.toLowerCase()));
   const isWanted = (state: string): boolean => states.size === 0 || states.has(state.toLowerCase());
-  const isOfType = typesFilter.length === 0 || typesFilter.some((type) => type.toLowerCase() === classicType);
-  const listed = listConsumerGroups(context, isWanted, typesFilter);
-  for (const group of isOfType ? context.groups.values() : []) {
+  const types = new Set(typesFilter.map((type) => type.toLowerCase()));
+  const isOfType = (type: string): boolean => types.size === 0 || types.has(type);
+  const listed: Init<ListedGroup>[] = [];
+  for (const { type, group, isRecorded } of context.batched.values()) {
+    if (!isRecorded || !isOfType(type) || !isWanted(group.state)) continue;
+    listed.push({ groupId: group.id, protocolType: type, groupState: group.state, groupType: type });
+  }
+  for (const group of isOfType(classicType) ? context.groups.values() : []) {
     if (group.state === 'Dead' || !isWanted(group.state)) continue;
     const protocolType = group.protocolType ?? '';
     listed.push({ groupId: group.id, protocolType, groupState: group.state, groupType: classicType });
@@ -76,10 +84,10 @@ export function deleteGroups(context: GroupContext, groupIds: readonly string[],
     if (left === 0) context.answer(waiter, 'deleteGroups', results);
   };
   for (const groupId of new Set(groupIds)) {
-    const served = context.consumers.get(groupId);
+    const served = context.batched.get(groupId);
     if (served?.isRecorded === true) {
       left += 1;
-      deleteConsumerGroup(context, served, (code) => {
+      served.delete(context, (code) => {
         results.push({ groupId, errorCode: code });
         one();
       });

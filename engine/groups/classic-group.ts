@@ -23,14 +23,18 @@ export interface GroupUsage {
   bytes: number;
   /** How many groups are in each state. */
   readonly groups: Record<GroupState, number>;
-  /** The same, but for groups of the consumer protocol. */
+  /** The same, but for groups of the consumer protocol, share groups and streams groups. */
   readonly consumers: Record<ConsumerGroupState, number>;
+  readonly share: Record<string, number>;
+  readonly streams: Record<string, number>;
 }
 
 export const noGroups = (): GroupUsage => ({
   bytes: 0,
   groups: { Empty: 0, PreparingRebalance: 0, CompletingRebalance: 0, Stable: 0, Dead: 0 },
   consumers: { Empty: 0, Assigning: 0, Reconciling: 0, Stable: 0 },
+  share: {},
+  streams: {},
 });
 
 /**

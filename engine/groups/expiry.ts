@@ -3,9 +3,8 @@ import { groupLimits } from '../base/limits.ts';
 import type { DeletedTopic } from '../metadata/delta.ts';
 import { deleteGroup } from './administration.ts';
 import { ClassicGroup } from './classic-group.ts';
-import { deleteConsumerGroup } from './consumer/administration.ts';
-import type { ConsumerGroup } from './consumer/consumer-group.ts';
 import type { RecordedOffset } from './group-records.ts';
+import type { RecordedGroup } from './recorded-group.ts';
 import { appendInBatches, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
 
@@ -22,7 +21,7 @@ export function expireOffsets(context: GroupContext, groupIds: string[]): void {
   while (left > 0 && groupIds.length > 0) {
     left -= 1;
     const id = groupIds.pop()!;
-    const served = context.consumers.get(id);
+    const served = context.batched.get(id);
     const group = served?.group ?? context.groups.get(id);
     if (group === undefined || group.state === 'Dead') continue;
     const written = context.offsets.written(id);
@@ -34,10 +33,10 @@ export function expireOffsets(context: GroupContext, groupIds: string[]): void {
       if (code === 0) context.count('expiredOffsets', records.length);
       else logFailure(context, code);
     };
-    if (isLeftOver(group, written.length - records.length)) {
+    if (served?.mayExpire !== false && isLeftOver(group, written.length - records.length)) {
       groups += 1;
       if (group instanceof ClassicGroup) deleteGroup(context, group, done);
-      else deleteConsumerGroup(context, served!, done);
+      else served!.delete(context, done);
     } else appendInBatches(context, records, { committed: () => done(0), failed: done });
   }
   if (offsets + groups > 0) context.logger.info({ offsets, groups }, 'expired offsets and empty groups are removed');
@@ -49,7 +48,7 @@ function logFailure(context: GroupContext, code: number): void {
 
 function isExpired(
   context: GroupContext,
-  group: ClassicGroup | ConsumerGroup,
+  group: ClassicGroup | RecordedGroup,
   topic: string,
   partition: number,
   value: RecordedOffset,
@@ -64,7 +63,7 @@ function isExpired(
 }
 
 /** The time from which an offset's retention counts; null: it does not expire now. */
-function keptSince(group: ClassicGroup | ConsumerGroup, { commitTimestampMs }: RecordedOffset): number | null {
+function keptSince(group: ClassicGroup | RecordedGroup, { commitTimestampMs }: RecordedOffset): number | null {
   if (!(group instanceof ClassicGroup)) return commitTimestampMs;
   if (group.protocolType === null) return commitTimestampMs;
   if (group.state === 'Empty') return group.stateTimestampMs >= 0 ? group.stateTimestampMs : commitTimestampMs;
@@ -73,7 +72,7 @@ function keptSince(group: ClassicGroup | ConsumerGroup, { commitTimestampMs }: R
 }
 
 /** Whether a group can be deleted. If an id was given out, a member is about to join. */
-function isLeftOver(group: ClassicGroup | ConsumerGroup, offsetsLeft: number): boolean {
+function isLeftOver(group: ClassicGroup | RecordedGroup, offsetsLeft: number): boolean {
   const isAwaited = group instanceof ClassicGroup && group.pendingJoins.size > 0;
   return group.state === 'Empty' && !isAwaited && offsetsLeft === 0;
 }

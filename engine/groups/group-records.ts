@@ -21,6 +21,8 @@ import {
   encodeConsumerValue,
   keyTypeOf,
 } from './consumer/records.ts';
+import type { KindRecord } from './group-kind.ts';
+import { codecOf, decodeKindRecord, encodeKindKey } from './kind-records.ts';
 
 /** An offset that a group committed. Clients may commit any int64. */
 export interface RecordedOffset {
@@ -45,7 +47,12 @@ export type GroupRecord =
       readonly value: RecordedOffset | null;
     }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: Init<GroupMetadataValue> | null }
-  | ConsumerGroupRecord;
+  | ConsumerGroupRecord
+  | KindRecord;
+
+export function isKindRecord(record: GroupRecord): record is KindRecord {
+  return 'part' in record;
+}
 
 export type OffsetRecord = Extract<GroupRecord, { kind: 'offset' }>;
 export type GroupMetadataRecord = Extract<GroupRecord, { kind: 'group' }>;
@@ -59,7 +66,7 @@ const groupKey = 2;
 const offsetVersion = 4;
 const expiringOffsetVersion = 1;
 const groupVersion = 3;
-const consumerVersion = 0;
+const batchedVersion = 0;
 
 export interface EncodedGroupRecord {
   readonly key: Uint8Array;
@@ -87,9 +94,13 @@ export function encodeGroupRecord(record: GroupRecord): EncodedGroupRecord {
     const { groupId, topic, partition } = record;
     encodeOffsetCommitKey(begun(keyWriter, offsetKey), { group: groupId, topic, partition }, 0);
     if (!isNull) encodeOffset(record.value);
+  } else if (isKindRecord(record)) {
+    const codec = codecOf(record);
+    encodeKindKey(begun(keyWriter, codec.keyType), record);
+    if (!isNull) codec.encode(begun(valueWriter, batchedVersion), record.value);
   } else {
     encodeConsumerKey(begun(keyWriter, keyTypeOf(record)), record);
-    if (!isNull) encodeConsumerValue(begun(valueWriter, consumerVersion), record.kind, record.value as never);
+    if (!isNull) encodeConsumerValue(begun(valueWriter, batchedVersion), record.kind, record.value as never);
   }
   const value = isNull ? null : valueWriter.toBytes();
   if (value !== null && value.length > largestKeptBytes) valueWriter = new Writer();
@@ -110,7 +121,7 @@ function encodeOffset(value: RecordedOffset): void {
 }
 
 /**
- * Null: a record of a kind that is not served here (share groups, streams groups). Throws ProtocolError, also for text
+ * Null: a record of a kind that is not served here. Throws ProtocolError, also for text
  * that grew when it was decoded and no longer fits a record or an answer.
  */
 export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord | null {
@@ -122,7 +133,10 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
     requireWritable(group, topic, committed?.metadata);
     return { kind: 'offset', groupId: group, topic, partition, value: committed };
   }
-  if (type !== groupKey) return decodeConsumerRecord(type, reader, value === null ? null : behindVersion(value));
+  if (type !== groupKey) {
+    const fields = value === null ? null : behindVersion(value);
+    return decodeConsumerRecord(type, reader, fields) ?? decodeKindRecord(type, reader, fields);
+  }
   const { group } = decodeGroupMetadataKey(reader, 0);
   requireWritable(group);
   return { kind: 'group', groupId: group, value: value === null ? null : decodeGroup(new Reader(value)) };

@@ -107,8 +107,8 @@ export function withoutRepetition({ protocols }: JoinGroupRequest): MemberProtoc
 }
 
 /** A limit, so that clients that create groups and leave them cannot fill the memory. */
-export function hasRoomForGroup({ groups, consumers }: GroupContext): boolean {
-  return groups.size + consumers.size < groupLimits.groupsPerPartition;
+export function hasRoomForGroup({ groups, batched }: GroupContext): boolean {
+  return groups.size + batched.size < groupLimits.groupsPerPartition;
 }
 
 /** Creates a group without members. */

@@ -7,18 +7,22 @@ import type { DeletedTopic } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { GroupApi, GroupCall, GroupReplies } from '../protocol/group-calls.ts';
 import { deleteGroups, describeGroups, listGroups } from './administration.ts';
+import type { BatchedGroup } from './batched-group.ts';
 import { type ClassicGroup, noGroups } from './classic-group.ts';
 import { callAsClassic, isClassicCall } from './consumer/classic-calls.ts';
+import { classicJoin } from './consumer/classic-join.ts';
 import { describeConsumerGroups } from './consumer/describe.ts';
 import type { GroupTopics } from './consumer/group-topics.ts';
 import { consumerHeartbeat } from './consumer/heartbeat.ts';
-import { beginSessions, forgetConsumerGroup, replayConsumerRecord } from './consumer/loading.ts';
 import { patternsResolved } from './consumer/pattern-refresh.ts';
 import type { ServedGroup } from './consumer/served-group.ts';
 import { targetsFound } from './consumer/targets-found.ts';
 import { expireOffsets, forgetTopics } from './expiry.ts';
 import type { GroupRecord } from './group-records.ts';
 import { joinGroup, refuseAll } from './join.ts';
+import { groupKinds } from './kinds.ts';
+import { forgetBatched, replayBatched } from './loading.ts';
+import { groupOfType } from './lookup.ts';
 import { heartbeat, leaveGroup, syncGroup } from './membership.ts';
 import { offsetCommit, offsetDelete, offsetFetch } from './offset-calls.ts';
 import { OffsetStore } from './offset-store.ts';
@@ -34,6 +38,7 @@ import type {
   GroupEvent,
   GroupMessage,
   GroupResult,
+  GroupSettings,
 } from './types.ts';
 
 export interface GroupMachineOptions {
@@ -45,6 +50,7 @@ export interface GroupMachineOptions {
   readonly newUuid: () => string;
   readonly newMemberId: () => string;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
+  readonly settings: (groupId: string) => GroupSettings;
   /** Counts what was recorded, for metrics. */
   readonly count: (event: GroupEvent, times: number) => void;
 }
@@ -75,7 +81,7 @@ export class GroupMachine
   implements GroupContext, TopicMachine<GroupCall | GroupResult, GroupReplies[GroupApi], GroupRecord, GroupMessage>
 {
   readonly groups = new Map<string, ClassicGroup>();
-  readonly consumers = new Map<string, ServedGroup>();
+  readonly batched = new Map<string, BatchedGroup>();
   readonly offsets = new OffsetStore();
   readonly usage = noGroups();
   readonly deadlines = new Deadlines();
@@ -83,6 +89,7 @@ export class GroupMachine
   readonly logger: Logger;
   readonly config: () => GroupConfig;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
+  readonly settings: (groupId: string) => GroupSettings;
   readonly topics: GroupTopics;
   readonly newUuid: () => string;
   readonly newMemberId: () => string;
@@ -107,6 +114,7 @@ export class GroupMachine
     this.logger = options.logger;
     this.config = options.config;
     this.consumerConfig = options.consumerConfig;
+    this.settings = options.settings;
     this.topics = options.topics;
     this.newUuid = options.newUuid;
     this.newMemberId = options.newMemberId;
@@ -130,11 +138,11 @@ export class GroupMachine
    */
   replay(record: GroupRecord, recordOffset: number, producerId: bigint | null): void {
     if (record.kind !== 'group' && record.kind !== 'offset') {
-      replayConsumerRecord(this, record);
+      replayBatched(this, record);
       return;
     }
     if (record.kind === 'group') {
-      if (record.value !== null) forgetConsumerGroup(this, record.groupId);
+      if (record.value !== null) forgetBatched(this, record.groupId);
       restoreGroup(this, record);
     }
     if (this.#tail === null) {
@@ -202,7 +210,7 @@ export class GroupMachine
       if (group.members.size > maxSize)
         prepareRebalance(this, group, { reason: 'it has more members than it may have' });
     }
-    for (const served of this.consumers.values()) beginSessions(this, served);
+    for (const served of this.batched.values()) served.beginSessions(this);
     this.deadlines.set(this.#expiry, now.monotonicMs + retentionCheckIntervalMs);
     if (this.tailLength > 0)
       this.#await(tailId, { records: [], producerId: null, outcome: { committed: () => {}, failed: () => {} } });
@@ -213,8 +221,11 @@ export class GroupMachine
     assert(this.isServing, 'groups: called before the partition was read');
     this.now = now;
     if (isClassicCall(call)) {
-      const served = this.consumers.get(call.request.groupId);
-      if (served !== undefined) return callAsClassic(this, served, call, waiter);
+      const { groupId } = call.request;
+      const batched = this.batched.get(groupId);
+      if (batched !== undefined && call.api === 'joinGroup') return classicJoin(this, batched, call, waiter);
+      const served = groupOfType<ServedGroup>(this, 'consumer', groupId);
+      if (served !== undefined && call.api !== 'joinGroup') return callAsClassic(this, served, call, waiter);
     }
     switch (call.api) {
       case 'consumerDescribe':
@@ -247,7 +258,15 @@ export class GroupMachine
         return deleteGroups(this, call.groupIds, waiter);
       case 'describeRebalances':
         return this.answer(waiter, 'describeRebalances', this.rebalances.of(call.groupId));
+      default:
+        return this.#callKind(call, waiter);
     }
+  }
+
+  #callKind(call: GroupCall | GroupResult, waiter: Waiter): void {
+    const serve = groupKinds.find(({ calls }) => call.api in calls)?.calls[call.api];
+    assert(serve !== undefined, 'groups: no kind of group serves this call');
+    serve(this, call as never, waiter);
   }
 
   /** Time has passed. */
@@ -353,7 +372,7 @@ export class GroupMachine
 
   /** Checks a limited number of offsets at a time, so that other work has its turn in between. */
   #expire(): void {
-    if (this.#toExpire.length === 0) this.#toExpire = [...this.groups.keys(), ...this.consumers.keys()];
+    if (this.#toExpire.length === 0) this.#toExpire = [...this.groups.keys(), ...this.batched.keys()];
     expireOffsets(this, this.#toExpire);
     const isDone = this.#toExpire.length === 0;
     const delayMs = isDone ? this.config().retentionCheckIntervalMs : groupLimits.expiryPauseMs;

@@ -14,8 +14,8 @@ import type {
 import type { GroupCall } from '../protocol/group-calls.ts';
 import type { Init } from '../protocol/types.ts';
 import { isWritable } from '../protocol/utf8.ts';
+import type { OffsetCommitCall } from './batched-group.ts';
 import type { ClassicGroup } from './classic-group.ts';
-import { consumerCommitRefusal, consumerFetchRefusal } from './consumer/offset-checks.ts';
 import type { GroupRecord, RecordedOffset } from './group-records.ts';
 import { hasRoomForGroup } from './join.ts';
 import { PartitionMap, type StoredOffset } from './offset-store.ts';
@@ -27,14 +27,12 @@ import type { GroupContext } from './types.ts';
 const missingGroupSince = 9;
 const missingGroupSinceInTransactions = 10;
 
-type OffsetCommitCall = Extract<GroupCall, { api: 'offsetCommit' }>;
-
 export function offsetCommit(context: GroupContext, call: OffsetCommitCall, waiter: Waiter): void {
   const { request, producer } = call;
   const { groupId, memberId } = request;
-  const served = context.consumers.get(groupId);
+  const served = context.batched.get(groupId);
   const group = served === undefined ? context.groups.get(groupId) : undefined;
-  const refused = served === undefined ? commitRefusal(context, group, call) : consumerCommitRefusal(served, call);
+  const refused = served === undefined ? commitRefusal(context, group, call) : served.commitRefusal(call);
   if (refused !== 0) {
     context.answer(waiter, 'offsetCommit', { topics: everywhere(request, refused) });
     return;
@@ -157,8 +155,8 @@ function tellOffsets(
   const told = new ToldOffsets(repeatedBytes);
   const answers = requests.map((request): Init<OffsetFetchResponseGroup> => {
     const { groupId } = request;
-    const served = context.consumers.get(groupId);
-    const refused = served === undefined ? 0 : consumerFetchRefusal(served, request);
+    const served = context.batched.get(groupId);
+    const refused = served === undefined ? 0 : served.fetchRefusal(request);
     if (refused !== 0) return { groupId, errorCode: refused };
     const topics = told.isTooMuch ? [] : offsetsOf(context, request, requireStable, told);
     return told.isTooMuch ? { groupId, errorCode: errorCode.INVALID_REQUEST } : { groupId, topics };
@@ -192,7 +190,7 @@ function offsetsOf(
   told: ToldOffsets,
 ): Init<OffsetFetchResponseTopics>[] {
   const { offsets } = context;
-  const isThere = context.groups.has(groupId) || context.consumers.has(groupId);
+  const isThere = context.groups.has(groupId) || context.batched.has(groupId);
   const tell = (topic: string, topicId: string, partition: number): Init<OffsetFetchResponsePartitions> => {
     const found = isThere ? offsets.get(groupId, topic, partition) : undefined;
     if (found !== undefined) told.add(topic, found);
@@ -229,10 +227,11 @@ function toldOffset(partitionIndex: number, found: StoredOffset): Init<OffsetFet
 /** Deletes offsets of topics that no member is subscribed to. */
 export function offsetDelete(context: GroupContext, request: OffsetDeleteRequest, waiter: Waiter): void {
   const { groupId } = request;
-  const served = context.consumers.get(groupId);
+  const served = context.batched.get(groupId);
   const classic = context.groups.get(groupId);
   const group = served?.group ?? classic;
-  const refused = served === undefined ? deletionRefusal(classic, groupId) : 0;
+  const refused =
+    served === undefined ? deletionRefusal(classic, groupId) : served.hasOffsets ? 0 : errorCode.GROUP_ID_NOT_FOUND;
   if (group === undefined || refused !== 0) {
     context.answer(waiter, 'offsetDelete', { errorCode: refused });
     return;

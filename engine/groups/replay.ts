@@ -19,10 +19,10 @@ export function replay(
     replayGroup(context, record);
     return;
   }
-  // Groups of the consumer protocol change with the decision.
+  // Other groups change with the decision.
   if (record.kind !== 'offset') return;
   const { groupId } = record;
-  if (record.value !== null && !context.groups.has(groupId) && !context.consumers.has(groupId)) {
+  if (record.value !== null && !context.groups.has(groupId) && !context.batched.has(groupId)) {
     makeGroup(context, groupId);
   }
   context.offsets.replay(record, recordOffset, producerId);

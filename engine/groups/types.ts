@@ -1,11 +1,12 @@
 import type { Deadlines } from '../base/deadlines.ts';
 import type { Logger } from '../base/logger.ts';
 import type { MachineEffect, MachineProducer, Moment, Waiter } from '../base/topic-machine.ts';
+import type { ConfigValues } from '../metadata/config/values.ts';
 import type { GroupApi, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
+import type { BatchedGroup } from './batched-group.ts';
 import type { ClassicGroup, GroupUsage } from './classic-group.ts';
 import type { AssignedPartitions, AssignmentTask } from './consumer/assign/types.ts';
 import type { GroupTopics } from './consumer/group-topics.ts';
-import type { ServedGroup } from './consumer/served-group.ts';
 import type { GroupRecord } from './group-records.ts';
 import type { OffsetStore } from './offset-store.ts';
 import type { Rebalances } from './rebalances.ts';
@@ -48,6 +49,13 @@ export interface ConsumerGroupConfig {
   readonly migrationPolicy: 'disabled' | 'upgrade' | 'downgrade' | 'bidirectional';
   /** group.consumer.regex.refresh.interval.ms */
   readonly patternRefreshMs: number;
+}
+
+/** What the settings of a share group or a streams group are made of. */
+export interface GroupSettings {
+  /** The group's own configs, if it has any. */
+  readonly own: ReadonlyMap<string, string> | undefined;
+  readonly broker: ConfigValues;
 }
 
 /** Work that would take too long on the machine's thread. The result comes back as a call. */
@@ -116,8 +124,8 @@ export type GroupEvent =
 export interface GroupContext {
   /** Classic groups. */
   readonly groups: Map<string, ClassicGroup>;
-  /** Groups of the consumer protocol. A classic group with the same name is about to be replaced. */
-  readonly consumers: Map<string, ServedGroup>;
+  /** All other groups. A classic group with the same name is about to be replaced. */
+  readonly batched: Map<string, BatchedGroup>;
   readonly offsets: OffsetStore;
   readonly usage: GroupUsage;
   readonly deadlines: Deadlines;
@@ -125,6 +133,7 @@ export interface GroupContext {
   readonly logger: Logger;
   readonly config: () => GroupConfig;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
+  readonly settings: (groupId: string) => GroupSettings;
   readonly topics: GroupTopics;
   readonly newUuid: () => string;
   /** An id for a member of the consumer protocol. */

@@ -5,11 +5,10 @@ import type { LeaveGroupRequest, MemberIdentity } from '../../protocol/generated
 import type { SyncGroupRequest } from '../../protocol/generated/sync-group-request.js';
 import type { GroupCall } from '../../protocol/group-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
+import { decide } from '../decisions.ts';
 import { consumerProtocolType } from '../subscribed-topics.ts';
 import type { GroupContext } from '../types.ts';
-import { classicJoin } from './classic-join.ts';
 import { readSubscription, writeAssignment } from './classic-protocol.ts';
-import { decide } from './decisions.ts';
 import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, memberState, nameOf } from './member.ts';
 import { claimedMember } from './membership.ts';
@@ -26,10 +25,13 @@ export function isClassicCall(call: { readonly api: string }): call is ClassicCa
   return ['joinGroup', 'syncGroup', 'heartbeat', 'leaveGroup'].includes(call.api);
 }
 
-export function callAsClassic(context: GroupContext, served: ServedGroup, call: ClassicCall, waiter: Waiter) {
+export function callAsClassic(
+  context: GroupContext,
+  served: ServedGroup,
+  call: Exclude<ClassicCall, { api: 'joinGroup' }>,
+  waiter: Waiter,
+) {
   switch (call.api) {
-    case 'joinGroup':
-      return classicJoin(context, served, call, waiter);
     case 'syncGroup':
       return classicSync(context, served, call.request, waiter);
     case 'heartbeat':

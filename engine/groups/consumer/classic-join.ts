@@ -3,17 +3,19 @@ import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { JoinGroupRequest } from '../../protocol/generated/join-group-request.js';
 import type { GroupCaller } from '../../protocol/group-calls.ts';
+import type { BatchedGroup } from '../batched-group.ts';
 import { bytesOf } from '../classic-group.ts';
+import { decide } from '../decisions.ts';
+import { writeEnd } from '../deletion.ts';
 import { joinFault, joinGroup, knownIdSince, recordOfNew, withoutRepetition } from '../join.ts';
+import { groupOfType } from '../lookup.ts';
 import { consumerProtocolType } from '../subscribed-topics.ts';
 import type { GroupContext } from '../types.ts';
 import { type ClassicSubscription, readSubscription } from './classic-protocol.ts';
-import { decide, dropGroup } from './decisions.ts';
 import { mayDowngrade, writeClassic } from './downgrade.ts';
 import { type ClassicMembership, type ConsumerMember, isSameMetadata, newMember } from './member.ts';
 import { claimedMember, joinAsInstance } from './membership.ts';
 import { isRefusal } from './refusal.ts';
-import { writeDeletion } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { cancelTimer, fenceTimer, keepSession, reconcileMember, stepForward } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
@@ -26,11 +28,11 @@ interface Joined {
 
 /**
  * JoinGroup for a group of the consumer protocol. The member gets its partitions from the coordinator, like the others,
- * and need not wait for the rest of the group. A group without members becomes a classic one.
+ * and need not wait for the rest of the group. A group without members becomes a classic one, if its kind allows that.
  */
 export function classicJoin(
   context: GroupContext,
-  served: ServedGroup,
+  batched: BatchedGroup,
   { request: asked, caller }: { readonly request: JoinGroupRequest; readonly caller: GroupCaller },
   waiter: Waiter,
 ): void {
@@ -47,15 +49,17 @@ export function classicJoin(
     refuse(fault, request.memberId);
     return;
   }
-  decide(context, served, {
+  decide(context, batched, {
     run: () => {
-      const { group } = served;
-      if (group.members.size === 0) {
+      const { group } = batched;
+      if (group.members.size === 0 && batched.givesWayToClassic) {
         if (request.memberId !== '') return refuse(errorCode.UNKNOWN_MEMBER_ID, request.memberId);
-        writeDeletion(served, () => dropGroup(context, served));
-        served.write(recordOfNew(context, group.id));
+        writeEnd(context, batched);
+        batched.write(recordOfNew(context, group.id));
         return () => joinGroup(context, request, caller, waiter);
       }
+      const served = groupOfType<ServedGroup>(context, 'consumer', group.id);
+      if (served === undefined) return refuse(errorCode.INCONSISTENT_GROUP_PROTOCOL);
       const memberId = request.memberId === '' ? context.newMemberId() : request.memberId;
       const refused = joinRefusal(context, served, request, memberId);
       if (refused !== 0) return refuse(refused);

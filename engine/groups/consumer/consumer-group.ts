@@ -1,3 +1,4 @@
+import { RecordedGroup } from '../recorded-group.ts';
 import type { AssignedPartitions } from './assign/types.ts';
 import { Counts } from './counts.ts';
 import { type ConsumerMember, isReconciled, newMember } from './member.ts';
@@ -25,12 +26,8 @@ const firstEpoch = 1;
 const objectBytes = 400;
 const partitionBytes = 32;
 
-/**
- * The recorded state of a group of the consumer protocol (KIP-848). Only records change it. Each change can be undone
- * until its records are committed.
- */
-export class ConsumerGroup {
-  readonly id: string;
+/** The recorded state of a group of the consumer protocol (KIP-848). */
+export class ConsumerGroup extends RecordedGroup {
   epoch = firstEpoch;
   metadataHash = 0n;
   /** The epoch that the targets belong to. */
@@ -55,12 +52,9 @@ export class ConsumerGroup {
   private readonly usage: ConsumerUsage;
   private reconciled = 0;
   private classic = 0;
-  private counted: ConsumerGroupState | null = null;
-  /** Functions that undo changes, the last one last; null while the log is read, when nothing is undone. */
-  private journal: (() => void)[] | null = null;
 
   constructor(id: string, usage: ConsumerUsage) {
-    this.id = id;
+    super(id, usage.consumers);
     this.usage = usage;
     this.countState();
   }
@@ -94,37 +88,9 @@ export class ConsumerGroup {
     return this.topics.of(topic) > 0;
   }
 
-  /** Changes can be undone from here on. */
-  begin(): void {
-    this.journal = [];
-  }
-
-  /** The number of changes since `begin`. */
-  get changes(): number {
-    return this.journal?.length ?? 0;
-  }
-
-  /** Undoes all changes but the first `left`. */
-  undo(left = 0): void {
-    const { journal } = this;
-    this.journal = null;
-    while (journal !== null && journal.length > left) journal.pop()!();
-    this.journal = journal;
-    this.countState();
-  }
-
-  commit(): void {
-    this.journal = null;
-  }
-
-  /** Removes the group from the sums. */
-  forget(): void {
-    this.undo();
-    this.journal = null;
+  protected release(): void {
     for (const id of [...this.members.keys()]) this.setMember(id, undefined);
     for (const id of [...this.targets.keys()]) this.setTarget(id, undefined);
-    if (this.counted !== null) this.usage.consumers[this.counted] -= 1;
-    this.counted = null;
   }
 
   apply(record: ConsumerGroupRecord): void {
@@ -239,14 +205,6 @@ export class ConsumerGroup {
       }
       if (owners.size === 0) this.owners.delete(topicId);
     }
-  }
-
-  private countState(): void {
-    const { state } = this;
-    if (state === this.counted) return;
-    if (this.counted !== null) this.usage.consumers[this.counted] -= 1;
-    this.usage.consumers[state] += 1;
-    this.counted = state;
   }
 }
 

@@ -1,27 +1,26 @@
 import type { Waiter } from '../../base/topic-machine.ts';
-import { errorCode } from '../../protocol/errors.ts';
 import type {
   DescribedGroup,
   Member,
   TopicPartitions,
 } from '../../protocol/generated/consumer-group-describe-response.js';
 import type { Init } from '../../protocol/types.ts';
+import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { GroupTopics } from './group-topics.ts';
 import type { ConsumerMember } from './member.ts';
 import { listOwned, united } from './partition-sets.ts';
+import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor, targetOf } from './targets.ts';
 
 const memberType = { classic: 0, consumer: 1 } as const;
 
 export function describeConsumerGroups(context: GroupContext, groupIds: readonly string[], waiter: Waiter): void {
   const described = groupIds.map((groupId): Init<DescribedGroup> => {
-    const served = context.consumers.get(groupId);
+    const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
     if (served?.isRecorded === true) return describe(context, served.group);
-    const isClassic = context.groups.has(groupId);
-    const errorMessage = isClassic ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`;
-    return { groupId, errorCode: errorCode.GROUP_ID_NOT_FOUND, errorMessage };
+    return { groupId, ...missingGroup(context, 'consumer', groupId) };
   });
   context.answer(waiter, 'consumerDescribe', described);
 }

@@ -1,14 +1,13 @@
 import type { GroupMetadataValue } from '../../protocol/generated/group-metadata-value.js';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
+import { dropGroup } from '../decisions.ts';
 import { keepSession, prepareRebalance } from '../rebalance.ts';
 import type { Cause } from '../rebalances.ts';
 import { restoreGroup } from '../replay.ts';
 import type { GroupContext } from '../types.ts';
 import type { AssignedPartitions } from './assign/types.ts';
 import { readSubscription, writeAssignment } from './classic-protocol.ts';
-import { dropGroup } from './decisions.ts';
 import type { ConsumerMember } from './member.ts';
-import { writeDeletion } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { targetOf } from './targets.ts';
 
@@ -70,7 +69,8 @@ export function writeClassic(
     currentStateTimestamp: BigInt(context.now.wallMs),
     members: members.map((member) => classicMember(context, member, targetOf(group, member.id), protocol)),
   };
-  writeDeletion(served, () => beginClassicGroup(context, served, { value, members }, cause));
+  served.writeDeletion();
+  served.ended = () => beginClassicGroup(context, served, { value, members }, cause);
   served.write({ kind: 'group', groupId: group.id, value });
 }
 

@@ -5,17 +5,16 @@ import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/con
 import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/consumer-group-heartbeat-response.js';
 import type { ConsumerHeartbeatCall } from '../../protocol/group-calls.ts';
 import type { Init } from '../../protocol/types.ts';
-import { hasRoomForGroup } from '../join.ts';
+import { decide } from '../decisions.ts';
+import { serveGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
-import { decide } from './decisions.ts';
 import { leave } from './leaving.ts';
-import { makeConsumerGroup } from './loading.ts';
 import { type ConsumerMember, isSameMetadata, leavingEpoch, restartingEpoch } from './member.ts';
 import { findMember } from './membership.ts';
 import { isSameOwned, listOwned } from './partition-sets.ts';
 import { isRefusal, type Refusal, refusal } from './refusal.ts';
 import { heartbeatFault } from './request-checks.ts';
-import type { ServedGroup } from './served-group.ts';
+import { ServedGroup } from './served-group.ts';
 import { keepSession, stepForward } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
 import { writeUpgrade } from './upgrade.ts';
@@ -29,14 +28,18 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
   const fault = heartbeatFault(call.request, call.caller.version, context.consumerConfig(groupId).assignors);
   if (fault !== null) return refuse(fault);
   if (memberEpoch === leavingEpoch || memberEpoch === restartingEpoch) return leave(context, call.request, waiter);
-  const served = serve(context, groupId, memberEpoch === 0);
+  const served = serveGroup(
+    context,
+    'consumer',
+    groupId,
+    memberEpoch === 0,
+    () => new ServedGroup(groupId, context.usage),
+  );
   if (isRefusal(served)) return refuse(served);
   decide(context, served, {
     run: () => {
-      const { replaces } = served;
       const reply = beat(context, served, call);
       if (isRefusal(reply)) {
-        served.replaces = replaces;
         refuse(reply);
         return null;
       }
@@ -45,23 +48,6 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
     refuse: (code) => refuse({ errorCode: code }),
   });
 }
-
-/** The group that a heartbeat is for. A joining member also creates a new one, or takes over a classic one. */
-function serve(context: GroupContext, groupId: string, isJoining: boolean): ServedGroup | Refusal {
-  const known = context.consumers.get(groupId);
-  if (known !== undefined) return known;
-  const classic = context.groups.get(groupId);
-  if (!isJoining) {
-    const reason = classic === undefined ? `Consumer group ${groupId} not found.` : notOfConsumers(groupId);
-    return refusal(errorCode.GROUP_ID_NOT_FOUND, reason);
-  }
-  if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {
-    return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot take another group now.');
-  }
-  return makeConsumerGroup(context, groupId);
-}
-
-const notOfConsumers = (groupId: string): string => `Group ${groupId} is not a consumer group.`;
 
 function beat(
   context: GroupContext,

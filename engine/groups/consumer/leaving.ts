@@ -2,9 +2,10 @@ import { groupLimits } from '../../base/limits.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
+import { cancelTimers, decide } from '../decisions.ts';
+import { groupOfType, missingGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
-import { cancelTimers, decide } from './decisions.ts';
 import { writeDowngrade } from './downgrade.ts';
 import { writeEpoch } from './epochs.ts';
 import { type ConsumerMember, nameOf, restartingEpoch } from './member.ts';
@@ -21,13 +22,9 @@ export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequ
   const refuse = (code: number, reason: string | null): void => {
     context.answer(waiter, 'consumerHeartbeat', { errorCode: code, errorMessage: reason });
   };
-  const served = context.consumers.get(groupId);
+  const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
   if (served === undefined) {
-    const isClassic = context.groups.has(groupId);
-    refuse(
-      errorCode.GROUP_ID_NOT_FOUND,
-      isClassic ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`,
-    );
+    refuse(errorCode.GROUP_ID_NOT_FOUND, missingGroup(context, 'consumer', groupId).errorMessage);
     return;
   }
   decide(context, served, {

@@ -1,5 +1,6 @@
+import { decide } from '../decisions.ts';
+import { groupOfType } from '../lookup.ts';
 import type { GroupContext, PatternsResolved } from '../types.ts';
-import { decide } from './decisions.ts';
 import { updateEpoch } from './epochs.ts';
 import { arePatternsDue } from './patterns.ts';
 import type { ServedGroup } from './served-group.ts';
@@ -24,7 +25,7 @@ export function refreshPatterns(context: GroupContext, served: ServedGroup, hasN
 
 /** Records the topics that were found. If they changed, a new epoch begins. */
 export function patternsResolved(context: GroupContext, { groupId, version, found }: PatternsResolved): void {
-  const served = context.consumers.get(groupId);
+  const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
   if (served === undefined) return;
   served.isResolving = false;
   decide(context, served, {

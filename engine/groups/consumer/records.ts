@@ -150,8 +150,19 @@ export function keyTypeOf({ kind }: ConsumerGroupRecord): number {
   return codecs[kind].keyType;
 }
 
-export function encodeConsumerKey(writer: Writer, { kind, groupId, of }: ConsumerGroupRecord): void {
-  const { names } = codecs[kind];
+export function encodeConsumerKey(writer: Writer, record: ConsumerGroupRecord): void {
+  encodeKey(writer, codecs[record.kind].names, record);
+}
+
+/** What a key names. Keys of share groups and streams groups have the same fields. */
+type KeyNames = Codec<never>['names'];
+
+interface Key {
+  readonly groupId: string;
+  readonly of: string;
+}
+
+export function encodeKey(writer: Writer, names: KeyNames, { groupId, of }: Key): void {
   if (names === 'group') encodeConsumerGroupMetadataKey(writer, { groupId }, 0);
   else if (names === 'member') encodeConsumerGroupMemberMetadataKey(writer, { groupId, memberId: of }, 0);
   else encodeConsumerGroupRegularExpressionKey(writer, { groupId, regularExpression: of }, 0);
@@ -168,11 +179,16 @@ export function decodeConsumerRecord(keyType: number, key: Reader, value: Reader
   if (kind === undefined) return null;
   const { names, decode } = codecs[kind];
   const { groupId, of } = decodeKey(names, key);
-  requireTexts([groupId, of]);
   return { kind, groupId, of, value: value === null ? null : decode(value) } as ConsumerGroupRecord;
 }
 
-function decodeKey(names: Codec<never>['names'], key: Reader): { groupId: string; of: string } {
+export function decodeKey(names: KeyNames, reader: Reader): Key {
+  const key = readKey(names, reader);
+  requireTexts([key.groupId, key.of]);
+  return key;
+}
+
+function readKey(names: KeyNames, key: Reader): Key {
   if (names === 'group') return { ...decodeConsumerGroupMetadataKey(key, 0), of: '' };
   if (names === 'member') {
     const { groupId, memberId } = decodeConsumerGroupMemberMetadataKey(key, 0);
@@ -272,7 +288,7 @@ function ownedOf(recordedPartitions: readonly RecordedPartitions[], memberEpoch:
 }
 
 /** Throws for text that grew when it was decoded, and no longer fits a record or an answer. */
-function requireTexts(texts: readonly (string | null)[]): void {
+export function requireTexts(texts: readonly (string | null)[]): void {
   for (const text of texts) {
     if (!isWritable(text ?? '')) throw new ProtocolError('bad-length', 'a text with invalid UTF-8 has grown too long');
   }

@@ -8,8 +8,8 @@ export function writeRemoval(served: ServedGroup, memberId: string): void {
   }
 }
 
-/** Writes the tombstones of a group with all its members. `ended` runs when they are committed. */
-export function writeDeletion(served: ServedGroup, ended: () => void): void {
+/** Writes the tombstones of a group with all its members. */
+export function writeTombstones(served: ServedGroup): void {
   const { group } = served;
   const groupId = group.id;
   const members = [...group.members.keys()];
@@ -20,5 +20,4 @@ export function writeDeletion(served: ServedGroup, ended: () => void): void {
   for (const of of [...group.patterns.keys()]) served.write({ kind: 'pattern', groupId, of, value: null });
   served.write({ kind: 'oldTopics', groupId, of: '', value: null });
   served.write({ kind: 'groupEpoch', groupId, of: '', value: null });
-  served.ended = ended;
 }

@@ -1,10 +1,12 @@
+import { decide } from '../decisions.ts';
+import { groupOfType } from '../lookup.ts';
 import type { GroupContext, TargetsFound } from '../types.ts';
-import { decide } from './decisions.ts';
+import type { ServedGroup } from './served-group.ts';
 import { writeTargets } from './targets.ts';
 
 /** Records targets that another thread computed. Members may have come and gone meanwhile. */
 export function targetsFound(context: GroupContext, { groupId, job, targets }: TargetsFound): void {
-  const served = context.consumers.get(groupId);
+  const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
   if (served?.assigning !== job) return;
   const members = new Map<string, string>();
   for (const { memberId, instanceId } of job.task.members) if (instanceId !== null) members.set(instanceId, memberId);

@@ -3,7 +3,7 @@ import { emptyBytes } from '../../protocol/types.ts';
 import type { ClassicGroup } from '../classic-group.ts';
 import type { ClassicMember } from '../classic-member.ts';
 import { refuseAll } from '../join.ts';
-import { answerSyncs, keepSession, prepareRebalance } from '../rebalance.ts';
+import { answerSyncs } from '../rebalance.ts';
 import type { GroupContext } from '../types.ts';
 import { readAssignment, readSubscription } from './classic-protocol.ts';
 import { type ConsumerMember, memberState } from './member.ts';
@@ -108,24 +108,4 @@ function writeMembers(context: GroupContext, served: ServedGroup, members: Consu
 
 function cancelSessions({ deadlines }: GroupContext, { members }: ClassicGroup): void {
   for (const { session } of members.values()) deadlines.cancel(session);
-}
-
-/** The records of the upgrade are committed: the classic group is gone. */
-export function finishUpgrade(context: GroupContext, served: ServedGroup): void {
-  const { replaces } = served;
-  served.replaces = null;
-  if (replaces === null) return;
-  // An append of the classic group may have failed meanwhile, and begun a rebalance.
-  refuseAll(context, replaces, errorCode.REBALANCE_IN_PROGRESS);
-  if (context.groups.get(replaces.id) === replaces) context.groups.delete(replaces.id);
-  replaces.clear();
-}
-
-/** The records could not be written. The classic group continues, and its members join again. */
-export function turnBackUpgrade(context: GroupContext, served: ServedGroup): void {
-  const { replaces } = served;
-  served.replaces = null;
-  if (replaces === null || replaces.state === 'Empty') return;
-  for (const member of replaces.members.values()) keepSession(context, member);
-  prepareRebalance(context, replaces, { reason: 'its change to the consumer protocol could not be recorded' });
 }

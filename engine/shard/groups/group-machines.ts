@@ -50,6 +50,7 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
           topics,
           config: () => groupConfig(config),
           consumerConfig: (groupId) => consumerGroupConfig(config, options.configsOf(groupId)),
+          settings: (groupId) => ({ own: options.configsOf(groupId), broker: config.effective.values }),
           newUuid: () => randomUuid(random),
           newMemberId: () => randomKafkaUuid(random),
           count,
@@ -61,7 +62,7 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
       send: (message, source) => {
         work(message).then((result) => source.call(result));
       },
-      sizeOf: ({ groups, consumers }) => groups.size + consumers.size,
+      sizeOf: ({ groups, batched }) => groups.size + batched.size,
     },
     options,
   );

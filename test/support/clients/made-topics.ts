@@ -1,5 +1,7 @@
 import type { GroupTopic, GroupTopics } from '#engine/groups/consumer/group-topics.ts';
-import type { ConsumerGroupConfig } from '#engine/groups/types.ts';
+import type { ConsumerGroupConfig, GroupSettings } from '#engine/groups/types.ts';
+import { brokerKeys } from '#engine/metadata/config/definitions.ts';
+import { parseValues } from '#engine/metadata/config/values.ts';
 
 /** Topics that a test makes. The id of topic `a` begins with `a`. */
 export class MadeTopics implements GroupTopics {
@@ -43,4 +45,17 @@ export const consumerConfig: ConsumerGroupConfig = {
   assignors: ['range', 'uniform'],
   migrationPolicy: 'bidirectional',
   patternRefreshMs: 600_000,
+};
+
+/** A group without configs of its own, on a broker with the defaults. */
+export const defaultSettings: GroupSettings = {
+  own: undefined,
+  broker: parseValues(
+    brokerKeys,
+    new Map([
+      ['process.roles', 'broker'],
+      ['node.id', '1'],
+      ['controller.listener.names', 'CONTROLLER'],
+    ]),
+  ),
 };

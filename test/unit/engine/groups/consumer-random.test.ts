@@ -11,7 +11,7 @@ import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, idOf, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { consumerConfig, defaultSettings, idOf, MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { topicsOfPatterns } from './consumer-words.ts';
@@ -233,6 +233,7 @@ class Run {
       newMemberId: () => String(++this.ids),
       topics: this.topics,
       consumerConfig: () => consumerConfig,
+      settings: () => defaultSettings,
       count: () => {},
     });
     for (const [offset, record] of this.log.entries()) machine.replay(record, offset, null);
@@ -259,7 +260,7 @@ class Run {
       this.resolve();
       this.pass(4000);
     }
-    const group = this.machine.consumers.get('g')?.group ?? this.machine.groups.get('g');
+    const group = this.machine.batched.get('g')?.group ?? this.machine.groups.get('g');
     if (this.consumers.size === 0) return;
     assert.equal(group?.state, 'Stable');
     const subscribed = [...this.consumers].flatMap((client) => {

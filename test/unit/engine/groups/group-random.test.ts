@@ -9,7 +9,7 @@ import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { calls } from './group-story.ts';
@@ -64,6 +64,7 @@ class Run {
       newMemberId: () => String(++this.ids),
       topics: new MadeTopics(),
       consumerConfig: () => consumerConfig,
+      settings: () => defaultSettings,
       count: () => {},
     });
     for (const [offset, record] of this.log.entries()) {

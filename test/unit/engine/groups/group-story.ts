@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import type { Moment } from '#engine/base/topic-machine.ts';
 import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
-import type { GroupRecord } from '#engine/groups/group-records.ts';
+import { type GroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupEvent, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { GroupCall, GroupReply } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import {
   describedText as consumerGroupText,
@@ -172,6 +172,7 @@ export class GroupStory {
       newMemberId: () => `m${++this.ids}`,
       topics: this.topics,
       consumerConfig: () => this.consumerConfig,
+      settings: () => defaultSettings,
       count: (event, times) => {
         this.counted[event] = (this.counted[event] ?? 0) + times;
       },
@@ -227,6 +228,7 @@ function recordText(record: GroupRecord): string {
     const { groupId, topic, partition, value } = record;
     return `${groupId}: ${topic}-${partition} ${value === null ? 'gone' : `= ${value.offset}`}`;
   }
+  if (isKindRecord(record)) return `${record.groupId}: ${record.kind} ${record.part} ${record.of}`;
   if (record.kind !== 'group') return consumerRecordText(record);
   const { groupId, value } = record;
   if (value === null) return `${groupId} gone`;

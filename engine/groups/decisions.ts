@@ -1,9 +1,9 @@
-import { groupLimits } from '../../base/limits.ts';
-import { appendErrorOf } from '../../protocol/append-errors.ts';
-import { errorCode } from '../../protocol/errors.ts';
-import type { AppendOutcome, GroupContext } from '../types.ts';
-import type { GroupDecision, ServedGroup } from './served-group.ts';
-import { finishUpgrade, turnBackUpgrade } from './upgrade.ts';
+import { groupLimits } from '../base/limits.ts';
+import { appendErrorOf } from '../protocol/append-errors.ts';
+import { errorCode } from '../protocol/errors.ts';
+import type { BatchedGroup, GroupDecision } from './batched-group.ts';
+import { finishUpgrade, turnBackUpgrade } from './replace-classic.ts';
+import type { AppendOutcome, GroupContext } from './types.ts';
 
 /**
  * Only one batch of a group is written at a time, because each decision builds on the ones before it. If the batch
@@ -16,7 +16,7 @@ interface Decided {
 }
 
 /** Runs a decision, at once or when the group's earlier records are written. */
-export function decide(context: GroupContext, served: ServedGroup, decision: GroupDecision): void {
+export function decide(context: GroupContext, served: BatchedGroup, decision: GroupDecision): void {
   if (served.isLate || served.waiting.length >= groupLimits.waitingDecisions) {
     decision.refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
     return;
@@ -26,20 +26,20 @@ export function decide(context: GroupContext, served: ServedGroup, decision: Gro
 }
 
 /** Forgets a group that was deleted, became a classic group, or was never recorded. */
-export function dropGroup(context: GroupContext, served: ServedGroup): void {
+export function dropGroup(context: GroupContext, served: BatchedGroup): void {
   const { group } = served;
-  if (context.consumers.get(group.id) !== served) return;
-  context.consumers.delete(group.id);
+  if (context.batched.get(group.id) !== served) return;
+  context.batched.delete(group.id);
   for (const id of served.timedMembers) cancelTimers(context, served, id);
   group.forget();
   for (const decision of served.waiting.splice(0)) decision.refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
 }
 
-export function cancelTimers(context: GroupContext, served: ServedGroup, memberId: string): void {
+export function cancelTimers(context: GroupContext, served: BatchedGroup, memberId: string): void {
   for (const timer of served.takeTimers(memberId)) context.deadlines.cancel(timer);
 }
 
-function work(context: GroupContext, served: ServedGroup): void {
+function work(context: GroupContext, served: BatchedGroup): void {
   while (!served.isWriting && served.waiting.length > 0) {
     if (context.isServing) writeNext(context, served);
     else for (const decision of served.waiting.splice(0)) decision.refuse(errorCode.NOT_COORDINATOR);
@@ -47,7 +47,7 @@ function work(context: GroupContext, served: ServedGroup): void {
   if (!served.isWriting && !served.isRecorded) dropGroup(context, served);
 }
 
-function writeNext(context: GroupContext, served: ServedGroup): void {
+function writeNext(context: GroupContext, served: BatchedGroup): void {
   const { group, records } = served;
   group.begin();
   const decided = decideNext(served);
@@ -61,19 +61,20 @@ function writeNext(context: GroupContext, served: ServedGroup): void {
 }
 
 /** Runs waiting decisions, until their records are enough for one batch. */
-function decideNext(served: ServedGroup): Decided[] {
+function decideNext(served: BatchedGroup): Decided[] {
   const { group, waiting, records } = served;
   const decided: Decided[] = [];
   do {
     const decision = waiting.shift()!;
     const [changes, written] = [group.changes, records.length];
-    const { assigning } = served;
+    const { assigning, replaces } = served;
     const committed = decision.run();
     if (committed !== null) decided.push({ decision, committed });
     else {
       group.undo(changes);
       records.length = written;
       served.assigning = assigning;
+      served.replaces = replaces;
     }
     served.alone = Math.max(served.alone - 1, 0);
   } while (
@@ -85,7 +86,7 @@ function decideNext(served: ServedGroup): Decided[] {
   return decided;
 }
 
-function outcomeOf(context: GroupContext, served: ServedGroup, decided: readonly Decided[]): AppendOutcome {
+function outcomeOf(context: GroupContext, served: BatchedGroup, decided: readonly Decided[]): AppendOutcome {
   const { group, waiting } = served;
   const decisions = decided.map(({ decision }) => decision);
   const refuse = (refused: readonly GroupDecision[], code: number): void => {

@@ -1,0 +1,8 @@
+import type { GroupKind, KindName } from './group-kind.ts';
+
+/** The kinds of groups beside classic groups and those of the consumer protocol. */
+export const groupKinds: readonly GroupKind[] = [];
+
+export function kindNamed(name: KindName): GroupKind {
+  return groupKinds.find(({ type }) => type === name)!;
+}

@@ -1,0 +1,48 @@
+import { errorCode } from '../protocol/errors.ts';
+import type { BatchedGroup, BatchedType } from './batched-group.ts';
+import { type Refusal, refusal } from './consumer/refusal.ts';
+import { hasRoomForGroup } from './join.ts';
+import type { GroupContext } from './types.ts';
+
+/** All kinds of groups share one set of names. */
+
+export function groupOfType<G extends BatchedGroup>(context: GroupContext, type: G['type'], id: string): G | undefined {
+  const served = context.batched.get(id);
+  return served?.type === type ? (served as G) : undefined;
+}
+
+/** Why there is no group of this type. */
+export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Refusal {
+  const served = batched.get(id);
+  const isOther = groups.has(id) || (served?.isRecorded === true && served.type !== type);
+  return isOther ? ofOtherType(type, id) : refusal(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
+}
+
+export function ofOtherType(type: BatchedType | 'classic', id: string): Refusal {
+  return refusal(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
+}
+
+/**
+ * The group that a heartbeat is for. A joining member also creates a new one; its decision must then replace a classic
+ * group of that name, or refuse (`replace-classic.ts`).
+ */
+export function serveGroup<G extends BatchedGroup>(
+  context: GroupContext,
+  type: G['type'],
+  id: string,
+  mayCreate: boolean,
+  create: () => G,
+): G | Refusal {
+  if (context.batched.has(id)) return groupOfType<G>(context, type, id) ?? ofOtherType(type, id);
+  const classic = context.groups.get(id);
+  if (!mayCreate) {
+    if (classic !== undefined) return ofOtherType(type, id);
+    return refusal(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
+  }
+  if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {
+    return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot take another group now.');
+  }
+  const served = create();
+  context.batched.set(id, served);
+  return served;
+}

@@ -1,0 +1,77 @@
+/**
+ * The recorded state of a group that changes with the decision, before its records are committed. Only records change
+ * it, and each change can be undone until they are committed.
+ */
+export abstract class RecordedGroup {
+  readonly id: string;
+  /** Functions that undo changes, the last one last; null while the log is read, when nothing is undone. */
+  protected journal: (() => void)[] | null = null;
+  private readonly groupsByState: Record<string, number>;
+  private counted: string | null = null;
+
+  /** `groupsByState`: the sums of the machine, which the group keeps up to date. */
+  constructor(id: string, groupsByState: Record<string, number>) {
+    this.id = id;
+    this.groupsByState = groupsByState;
+  }
+
+  /** As clients are told it. A group without members is `Empty`. */
+  abstract readonly state: string;
+  abstract readonly members: ReadonlyMap<string, unknown>;
+  /** The offsets of such a topic neither expire nor can be deleted. */
+  abstract isSubscribedTo(topic: string): boolean;
+  /** Takes the group's memory out of the machine's sum. */
+  protected abstract release(): void;
+
+  /** Changes can be undone from here on. */
+  begin(): void {
+    this.journal = [];
+  }
+
+  /** The number of changes since `begin`. */
+  get changes(): number {
+    return this.journal?.length ?? 0;
+  }
+
+  /** Undoes all changes but the first `left`. */
+  undo(left = 0): void {
+    const { journal } = this;
+    this.journal = null;
+    while (journal !== null && journal.length > left) journal.pop()!();
+    this.journal = journal;
+    this.countState();
+  }
+
+  commit(): void {
+    this.journal = null;
+  }
+
+  /** Removes the group from the sums. */
+  forget(): void {
+    this.undo();
+    this.journal = null;
+    this.release();
+    this.countAs(null);
+  }
+
+  /** Sets an entry, or deletes it for undefined, so that it can be undone. */
+  protected put<K, V>(map: Map<K, V>, key: K, value: V | undefined): void {
+    const before = map.get(key);
+    if (value === undefined) map.delete(key);
+    else map.set(key, value);
+    this.journal?.push(() => this.put(map, key, before));
+  }
+
+  /** Call this after the state may have changed. */
+  protected countState(): void {
+    this.countAs(this.state);
+  }
+
+  private countAs(state: string | null): void {
+    const { groupsByState, counted } = this;
+    if (state === counted) return;
+    if (counted !== null) groupsByState[counted]! -= 1;
+    if (state !== null) groupsByState[state] = (groupsByState[state] ?? 0) + 1;
+    this.counted = state;
+  }
+}

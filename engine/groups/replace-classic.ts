@@ -1,0 +1,37 @@
+import { errorCode } from '../protocol/errors.ts';
+import type { BatchedGroup } from './batched-group.ts';
+import type { Refusal } from './consumer/refusal.ts';
+import { refuseAll } from './join.ts';
+import { ofOtherType } from './lookup.ts';
+import { keepSession, prepareRebalance } from './rebalance.ts';
+import type { GroupContext } from './types.ts';
+
+/** A new group takes the place of a classic one without members, and keeps its offsets. Null if that is possible. */
+export function replaceEmptyClassic(context: GroupContext, served: BatchedGroup): Refusal | null {
+  const classic = context.groups.get(served.group.id);
+  if (served.isRecorded || served.replaces !== null || classic === undefined) return null;
+  if (classic.state !== 'Empty') return ofOtherType(served.type, classic.id);
+  served.replaces = classic;
+  served.write({ kind: 'group', groupId: classic.id, value: null });
+  return null;
+}
+
+/** The records of the upgrade are committed: the classic group is gone. */
+export function finishUpgrade(context: GroupContext, served: BatchedGroup): void {
+  const { replaces } = served;
+  served.replaces = null;
+  if (replaces === null) return;
+  // An append of the classic group may have failed meanwhile, and begun a rebalance.
+  refuseAll(context, replaces, errorCode.REBALANCE_IN_PROGRESS);
+  if (context.groups.get(replaces.id) === replaces) context.groups.delete(replaces.id);
+  replaces.clear();
+}
+
+/** The records could not be written. The classic group continues, and its members join again. */
+export function turnBackUpgrade(context: GroupContext, served: BatchedGroup): void {
+  const { replaces } = served;
+  served.replaces = null;
+  if (replaces === null || replaces.state === 'Empty') return;
+  for (const member of replaces.members.values()) keepSession(context, member);
+  prepareRebalance(context, replaces, { reason: 'its change to the consumer protocol could not be recorded' });
+}

@@ -7,6 +7,7 @@ export const commandWords = new Set([
   'completion',
   'config',
   'consume',
+  'dlq',
   'doctor',
   'gateway',
   'group',

@@ -7,6 +7,7 @@ import { addCompletion } from './millrace/completion.ts';
 import { addConfig } from './millrace/config.ts';
 import { addConsume } from './millrace/consume.ts';
 import { Context, wholeNumber } from './millrace/context.ts';
+import { addDlq } from './millrace/dlq.ts';
 import { addDoctor } from './millrace/doctor.ts';
 import { addExamples } from './millrace/examples.ts';
 import { addGateway } from './millrace/gateway.ts';
@@ -55,6 +56,7 @@ export function makeProgram(context: Context): Commander {
     addProduce,
     addConsume,
     addGroup,
+    addDlq,
     addConfig,
     addCertificate,
     addDoctor,

@@ -1,0 +1,27 @@
+import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
+import type { ProducerRecord } from './producer.ts';
+import type { ReadRecord } from './read-records.ts';
+
+export interface Retry {
+  /** The retry topic of the group. */
+  readonly topic: string;
+  readonly group: string;
+  /** What the application has caught. */
+  readonly error: unknown;
+}
+
+/**
+ * The record to send when `failed` could not be handled. It may have come from the retry topic itself: the broker keeps
+ * the first place that the headers name, and the last message.
+ */
+export function retryOf(failed: ReadRecord, { topic, group, error }: Retry): ProducerRecord {
+  const headers = [
+    ...failed.headers,
+    { key: deadLetterHeader.topic, value: failed.topic },
+    { key: deadLetterHeader.partition, value: String(failed.partition) },
+    { key: deadLetterHeader.offset, value: String(failed.offset) },
+    { key: deadLetterHeader.group, value: group },
+    { key: deadLetterHeader.message, value: error instanceof Error ? error.message : String(error) },
+  ];
+  return { topic, key: failed.key, value: failed.value, headers };
+}

@@ -7,6 +7,7 @@ import { Producer, type ProducerSettings } from './producer.ts';
 import { type ReaderSettings, RecordReader } from './reader.ts';
 
 import type { ConnectSettings } from './settings.ts';
+import { ShareConsumer, type ShareConsumerSettings } from './share/consumer.ts';
 
 /** The node that a request goes to. Without any of these it is one that answers. */
 export interface Target {
@@ -107,6 +108,10 @@ export class Client implements AsyncDisposable {
 
   reader(settings: ReaderSettings): RecordReader {
     return new RecordReader(this.cluster, settings);
+  }
+
+  shareConsumer(settings: ShareConsumerSettings): ShareConsumer {
+    return new ShareConsumer(this.cluster, settings);
   }
 
   /** Ends all connections. What is under way is rejected. */

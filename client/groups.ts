@@ -59,7 +59,11 @@ export async function describeGroup(client: Client, group: string): Promise<Grou
     return { group, state, assignor, coordinator, epoch, targetEpoch, members };
   } catch (error) {
     if (!(error instanceof KafkaError) || !isClassic.has(error.code)) throw error;
-    return describeClassicGroup(client, group, coordinator);
+    return describeClassicGroup(client, group, coordinator).catch((second: unknown) => {
+      // For a share or streams group the first refusal says more: that it is no consumer group.
+      const isSame = second instanceof KafkaError && second.code === error.code && error.text.includes(' is not a ');
+      throw isSame ? error : second;
+    });
   }
 }
 
@@ -102,13 +106,13 @@ export async function rebalancesOf(client: Client, group: string): Promise<reado
   return readHistory(unknownTaggedFields);
 }
 
-async function findCoordinator(client: Client, group: string): Promise<GroupDescription['coordinator']> {
+export async function findCoordinator(client: Client, group: string): Promise<GroupDescription['coordinator']> {
   const [found] = (await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] })).coordinators;
   refuseError(found?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE, `group ${group}`, found?.errorMessage);
   return found!;
 }
 
-function partitionsOf({
+export function partitionsOf({
   topicPartitions,
 }: {
   readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];

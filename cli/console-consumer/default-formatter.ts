@@ -6,13 +6,13 @@ import { type Deserializer, deserializerOf } from './deserializers.ts';
 /** Adds what is to be printed of a record to `output`. Throws DeserializeError. */
 export type Formatter = (record: ReadRecord, output: Uint8Array[]) => void;
 
-type Column = (record: ReadRecord, output: Uint8Array[]) => void;
+/** Only records of share groups have a count. */
+type Column = (record: ReadRecord & { readonly deliveryCount?: number }, output: Uint8Array[]) => void;
 
 const encoder = new TextEncoder();
 const colon = encoder.encode(':');
 const noHeaders = encoder.encode('NO_HEADERS');
-/** Apache Kafka's console consumer hands records on without these two. */
-const noDelivery = encoder.encode('Delivery:NOT_PRESENT');
+/** Apache Kafka's console consumers hand records on without it. */
 const noEpoch = encoder.encode('Epoch:NOT_PRESENT');
 
 /** Throws CommandError. */
@@ -58,7 +58,10 @@ function columnsOf(properties: PropertyValues): Column[] {
     ],
     ['print.partition', ({ partition }, output) => output.push(encoder.encode(`Partition:${partition}`))],
     ['print.offset', ({ offset }, output) => output.push(encoder.encode(`Offset:${offset}`))],
-    ['print.delivery', (_, output) => output.push(noDelivery)],
+    [
+      'print.delivery',
+      ({ deliveryCount }, output) => output.push(encoder.encode(`Delivery:${deliveryCount ?? 'NOT_PRESENT'}`)),
+    ],
     ['print.epoch', (_, output) => output.push(noEpoch)],
     ['print.headers', headers],
     ['print.key', (record, output) => output.push(key!(record.key))],

@@ -8,28 +8,22 @@ import { clientSettings } from '../kit/connect.ts';
 import { topicPattern } from '../kit/name-pattern.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
-import { fileAndValues, type PropertyValues } from '../kit/property-values.ts';
+import { fileAndValues } from '../kit/property-values.ts';
 import { type RenamedOption, refuseBothNames, valuesOf, warnOfOldNames } from '../kit/renamed-options.ts';
+import { namedGroup, type Printing, printingOf, printOptions, renamedInBoth } from './common-options.ts';
 
-export interface ConsumerOptions {
+export interface ConsumerOptions extends Printing {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly reader: ReaderSettings;
   /** That must be there before reading begins; null with a pattern. */
   readonly topic: string | null;
-  readonly formatter: string;
-  readonly formatterProperties: PropertyValues;
-  readonly maxMessages: number;
-  /** Ends the command when no record came for so long. */
-  readonly timeoutMs: number;
   readonly skipsErrors: boolean;
-  readonly tellsEnd: boolean;
 }
 
 const renamed = {
-  property: { old: 'consumer-property', now: 'command-property' },
+  ...renamedInBoth,
   config: { old: 'consumer.config', now: 'command-config' },
-  formatter: { old: 'property', now: 'formatter-property' },
 } as const satisfies Record<string, RenamedOption>;
 
 const program: OptionProgram = {
@@ -46,30 +40,9 @@ const program: OptionProgram = {
     },
     { name: 'from-beginning', help: 'Begin with the oldest record where the group has no offset yet.' },
     { name: 'group', value: 'id', help: 'Read as a member of this group, which keeps its offsets.' },
-    { name: 'max-messages', value: 'count', help: 'End after so many records.' },
-    { name: 'timeout-ms', value: 'ms', help: 'End when no record came for so long.' },
-    {
-      name: 'formatter-property',
-      value: 'key=value',
-      help: 'What is printed; may be given several times. print.timestamp, print.partition, print.offset, print.delivery, print.epoch, print.headers, print.key, print.value (true or false); key.separator, line.separator, headers.separator, null.literal; key.deserializer, value.deserializer, headers.deserializer.',
-    },
-    {
-      name: 'formatter-config',
-      value: 'file',
-      help: 'Properties file with the same; --formatter-property wins over it.',
-    },
-    {
-      name: 'formatter',
-      value: 'class',
-      help: "One of Apache Kafka's: DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, and for internal topics OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter, with org.apache.kafka.tools.consumer. in front.",
-    },
-    { name: 'key-deserializer', value: 'class', help: 'The same as the property key.deserializer.' },
-    { name: 'value-deserializer', value: 'class', help: 'The same as the property value.deserializer.' },
+    ...printOptions,
     { name: 'isolation-level', value: 'level', help: 'read_uncommitted (the default) or read_committed.' },
     { name: 'skip-message-on-error', help: 'Go on after a record that cannot be printed.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the consumer.' },
-    { name: 'command-property', value: 'key=value', help: 'A setting of the consumer; wins over --command-config.' },
-    { name: 'enable-systest-events', help: 'Print shutdown_complete at the end.' },
     ...Object.values(renamed).map(({ old }) => ({ name: old, value: 'value' })),
   ],
 };
@@ -87,25 +60,18 @@ export function parseConsumerOptions(
   requireConsistent(parsed);
   const [config] = valuesOf(parsed, renamed.config);
   const properties = fileAndValues(config, valuesOf(parsed, renamed.property));
-  const group = groupOf(parsed, config, properties);
+  const group = groupOf(parsed);
   setReset(parsed, properties);
   if (parsed.has('isolation-level')) properties.set('isolation.level', parsed.value('isolation-level')!);
-  const timeoutMs = parsed.integer('timeout-ms') ?? -1;
-  const maxMessages = parsed.integer('max-messages') ?? -1;
-  refuseBothNames(parsed, 'property', 'formatter-property');
-  warnOfOldNames(parsed, [renamed.formatter], 'Option', say);
+  const printing = printingOf(parsed, say);
   const topic = parsed.value('topic') ?? null;
   return {
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
     connect: { clientId: 'console-consumer', ...clientSettings(properties) },
     reader: { ...readerSettings(properties), ...sourceOf(parsed, topic), ...(group === undefined ? {} : { group }) },
     topic,
-    formatter: parsed.value('formatter') ?? 'org.apache.kafka.tools.consumer.DefaultMessageFormatter',
-    formatterProperties: formatterProperties(parsed),
-    maxMessages: maxMessages < 0 ? Number.POSITIVE_INFINITY : maxMessages,
-    timeoutMs: timeoutMs < 0 ? Number.POSITIVE_INFINITY : timeoutMs,
+    ...printing,
     skipsErrors: parsed.has('skip-message-on-error'),
-    tellsEnd: parsed.has('enable-systest-events'),
   };
 }
 
@@ -125,25 +91,13 @@ function requireConsistent(parsed: ParsedOptions): void {
   requireOptions(parsed, 'bootstrap-server');
 }
 
-/** Throws OptionError where the places that may name a group name several. */
-function groupOf(parsed: ParsedOptions, config: string | undefined, properties: PropertyValues): string | undefined {
-  const places = [
-    parsed.value('group'),
-    fileAndValues(undefined, valuesOf(parsed, renamed.property)).get('group.id'),
-    fileAndValues(config, []).get('group.id'),
-  ];
-  const groups = new Set(places.filter((group) => group !== undefined));
-  if (groups.size > 1) {
-    const shown = [...groups].map((group) => `'${group}'`).join(', ');
-    throw new OptionError(
-      `The group ids provided in different places (directly using '--group', via '--consumer-property', or via '--consumer.config') do not match. Detected group ids: ${shown}`,
-    );
-  }
-  const [group] = groups;
+/** Throws OptionError. */
+function groupOf(parsed: ParsedOptions): string | undefined {
+  const group = namedGroup(parsed, renamed.config);
   if (group !== undefined && parsed.has('partition')) {
     throw new OptionError('Options group and partition cannot be specified together.');
   }
-  return group ?? properties.get('group.id');
+  return group;
 }
 
 function setReset(parsed: ParsedOptions, properties: Map<string, string>): void {
@@ -172,13 +126,4 @@ function offsetOf(parsed: ParsedOptions): number | 'earliest' | 'latest' {
   throw new OptionError(
     `The provided offset value '${text}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
   );
-}
-
-function formatterProperties(parsed: ParsedOptions): PropertyValues {
-  const properties = fileAndValues(parsed.value('formatter-config'), valuesOf(parsed, renamed.formatter));
-  for (const name of ['key', 'value']) {
-    const className = parsed.value(`${name}-deserializer`);
-    if (className !== undefined) properties.set(`${name}.deserializer`, className);
-  }
-  return properties;
 }

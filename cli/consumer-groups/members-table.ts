@@ -45,7 +45,7 @@ const verboseColumns = (targetEpoch: number | null): readonly Column[] => [
 const upgradedColumn: Column = { title: 'UPGRADED', least: 0, cell: ({ isUpgraded }) => String(isUpgraded ?? absent) };
 
 /** `orders:0,1;bills:2` */
-function assignmentText(partitions: readonly TopicPartition[]): string {
+export function assignmentText(partitions: readonly TopicPartition[]): string {
   if (partitions.length === 0) return absent;
   const numbers = (own: readonly TopicPartition[]) => own.map(({ partition }) => partition).sort((a, b) => a - b);
   const topics = [...byTopic(partitions)].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -68,7 +68,7 @@ async function fromPlans(client: Client, plans: GroupPlans, group: string, outpu
   return withinLog({ client, output }, plan);
 }
 
-function showPlans(plans: GroupPlans, { say }: Output): void {
+export function showPlans(plans: GroupPlans, { say }: Output): void {
   const rows = [...plans].flatMap(([group, offsets]) => offsets.map((each) => ({ group, ...each })));
   const widths = [columnWidth(plans.keys()), columnWidth(rows.map(({ topic }) => topic)), 10];
   const lines = rows.map(({ group, topic, partition, offset }) => [group, topic, partition, offset]);

@@ -1,7 +1,7 @@
 /** The lines of `kafka-consumer-perf-test.sh`, which benchmark scripts read. */
 import { dateText } from './date-text.ts';
 
-const megabyte = 1024 * 1024;
+export const megabyte = 1024 * 1024;
 
 export function header(isDetailed: boolean): string {
   const times = isDetailed ? 'time, threadId' : 'start.time, end.time';
@@ -54,15 +54,8 @@ export class PerfReport {
     return [dateText(this.startMs, dateFormat), dateText(nowMs, dateFormat), ...cells].join(', ');
   }
 
-  /** The few counters that this client has, in the form of Apache Kafka's table. */
   metrics(): string {
-    const counters = {
-      'consumer-fetch-manager-metrics:bytes-consumed-total': this.bytes,
-      'consumer-fetch-manager-metrics:records-consumed-total': this.count,
-    };
-    const width = Math.max(...Object.keys(counters).map((name) => name.length));
-    const rows = Object.entries(counters).map(([name, value]) => `${name.padEnd(width)} : ${value.toFixed(3)}`);
-    return [`\n${'Metric Name'.padEnd(width)}   Value`, ...rows].join('\n');
+    return metricsTable('consumer-fetch-manager-metrics', this.bytes, this.count);
   }
 
   /** Totals so far, and rates of a time, of which a part went by before there was anything to fetch from. */
@@ -76,6 +69,14 @@ export class PerfReport {
   }
 }
 
-function decimal(value: number): string {
+/** The few counters that this client has, in the form of Apache Kafka's table. */
+export function metricsTable(group: string, bytes: number, count: number): string {
+  const counters = { [`${group}:bytes-consumed-total`]: bytes, [`${group}:records-consumed-total`]: count };
+  const width = Math.max(...Object.keys(counters).map((name) => name.length));
+  const rows = Object.entries(counters).map(([name, value]) => `${name.padEnd(width)} : ${value.toFixed(3)}`);
+  return [`\n${'Metric Name'.padEnd(width)}   Value`, ...rows].join('\n');
+}
+
+export function decimal(value: number): string {
   return Number.isFinite(value) ? value.toFixed(4) : String(value);
 }

@@ -4,6 +4,7 @@ import type { AssignorName } from '../../client/assignors.ts';
 import type { Place } from '../../client/list-offsets.ts';
 import type { ProducerSettings } from '../../client/producer.ts';
 import type { ReaderSettings } from '../../client/reader.ts';
+import type { ShareConsumerSettings } from '../../client/share/consumer.ts';
 import { CommandError } from './command-error.ts';
 import { durationMs } from './duration.ts';
 import { booleanProperty, choiceProperty, integerProperty, type PropertyValues } from './property-values.ts';
@@ -111,5 +112,36 @@ export function readerSettings(properties: PropertyValues): ReaderSettings {
       booleanProperty(properties, 'enable.auto.commit') === false
         ? null
         : integerProperty(properties, 'auto.commit.interval.ms', 'INT'),
+  });
+}
+
+const acquireModes = { batch_optimized: 'batch_optimized', record_limit: 'record_limit' } as const;
+/** A share group has these in its own configuration, or not at all. */
+const notOfShareGroups = [
+  'auto.offset.reset',
+  'enable.auto.commit',
+  'group.instance.id',
+  'isolation.level',
+  'partition.assignment.strategy',
+  'interceptor.classes',
+  'session.timeout.ms',
+  'heartbeat.interval.ms',
+  'group.protocol',
+  'group.remote.assignor',
+];
+
+/** Throws CommandError. */
+export function shareSettings(properties: PropertyValues, group: string, topic: string): ShareConsumerSettings {
+  if (group.trim() === '') throw new CommandError('You must provide a valid group.id in the consumer configuration.');
+  const refused = notOfShareGroups.filter((key) => properties.has(key));
+  if (refused.length > 0) throw new CommandError(`${refused.join(', ')} cannot be set when using a share group.`);
+  return givenOnly<ShareConsumerSettings>({
+    group,
+    topics: [topic],
+    maxRecords: integerProperty(properties, 'max.poll.records', 'INT', 1),
+    acquireMode: choiceProperty(properties, 'share.acquire.mode', acquireModes),
+    minBytes: integerProperty(properties, 'fetch.min.bytes', 'INT'),
+    fetchWaitMs: integerProperty(properties, 'fetch.max.wait.ms', 'INT'),
+    maxBytes: integerProperty(properties, 'fetch.max.bytes', 'INT'),
   });
 }

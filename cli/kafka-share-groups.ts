@@ -1,0 +1,48 @@
+/** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes where they begin. */
+import type { Client } from '../client/client.ts';
+import { KafkaError, NoAnswer } from '../client/errors.ts';
+import type { Output } from './consumer-groups/describe.ts';
+import { GroupCommandFailure } from './consumer-groups/failure.ts';
+import type { Command } from './kit/command.ts';
+import { connectTo } from './kit/connect.ts';
+import { thrownText } from './kit/exception-text.ts';
+import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
+import { describeShareGroups, listShareGroups, shareGroupStates } from './share-groups/describe.ts';
+import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
+import { resetShareOffsets } from './share-groups/reset.ts';
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const output: Output = {
+    say: (line) => void stdout.write(`${line}\n`),
+    warn: (line) => void stderr.write(`${line}\n`),
+  };
+  const options = parseShareGroupsOptions(parameters);
+  if (typeof options === 'string') {
+    output.say(options);
+    return 0;
+  }
+  const { parsed } = options;
+  const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
+  const servers = { bootstrap: parsed.value('bootstrap-server') };
+  await using client = await connectTo(servers, parsed.value('command-config'), more);
+  try {
+    await carryOut(client, options, output);
+  } catch (error) {
+    const isOwn = error instanceof GroupCommandFailure;
+    if (!(isOwn || error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    // The status is 0, as that of Apache Kafka's command.
+    output.say(`\nError: Executing share group command failed due to ${isOwn ? error.message : thrownText(error)}`);
+  }
+  return 0;
+};
+
+async function carryOut(client: Client, { action, parsed }: ShareGroupsOptions, output: Output): Promise<void> {
+  if (action === 'list') return listShareGroups(client, parsed, output);
+  if (action === 'reset-offsets') return resetShareOffsets(client, parsed.value('group')!, parsed, output);
+  if (action === 'delete-offsets') {
+    return deleteShareOffsets(client, parsed.value('group')!, parsed.values('topic'), output);
+  }
+  const groups = parsed.has('all-groups') ? (await shareGroupStates(client)).keys() : new Set(parsed.values('group'));
+  if (action === 'delete') return deleteShareGroups(client, [...groups], output);
+  return describeShareGroups(client, [...groups].sort(), parsed, output);
+}

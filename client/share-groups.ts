@@ -1,0 +1,86 @@
+/** What share groups are, where they stand in their partitions, and how that is changed. */
+import { apiKey } from '../engine/protocol/api-table.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import { byTopic } from './ask-leaders.ts';
+import type { Client } from './client.ts';
+import type { TopicPartition } from './cluster.ts';
+import type { PartitionOffset } from './delete-records.ts';
+import { KafkaError, refuseError } from './errors.ts';
+import { findCoordinator, type GroupDescription, partitionsOf } from './groups.ts';
+
+/** A share group, in the shape of other groups. Throws KafkaError. */
+export async function describeShareGroup(client: Client, group: string): Promise<GroupDescription> {
+  const coordinator = await findCoordinator(client, group);
+  const answer = await client.call(apiKey.ShareGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
+  const [found] = answer.groups;
+  refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
+  const { groupState: state, assignorName: assignor, groupEpoch: epoch, assignmentEpoch: targetEpoch } = found!;
+  const members = found!.members.map(({ memberId, clientId, clientHost, memberEpoch, assignment }) => ({
+    ...{ memberId, clientId, clientHost, epoch: memberEpoch, assignment: partitionsOf(assignment) },
+    ...{ instanceId: null, targetAssignment: [], isUpgraded: null },
+  }));
+  return { group, state, assignor, coordinator, epoch, targetEpoch, members };
+}
+
+export interface ShareOffset extends TopicPartition {
+  /** All records before it are done. Null, like the others, until the group has begun in the partition. */
+  readonly startOffset: number | null;
+  readonly leaderEpoch: number | null;
+  /** Records from there on that are not done (KIP-1226). */
+  readonly lag: number | null;
+}
+
+/** By topic and partition; nothing for a group that does not exist. Throws KafkaError. */
+export async function shareGroupOffsets(client: Client, group: string): Promise<ShareOffset[]> {
+  const request = { groups: [{ groupId: group, topics: null }] };
+  const [answer] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } })).groups;
+  refuseError(answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`, answer?.errorMessage);
+  const known = (value: number | bigint): number | null => (value < 0 ? null : Number(value));
+  const offsets = answer!.topics.flatMap(({ topicName: topic, partitions }) =>
+    // Like Apache Kafka's admin client, this leaves out a partition whose state cannot be read at present.
+    partitions
+      .filter(({ errorCode: code }) => code === errorCode.NONE)
+      .map(({ partitionIndex: partition, startOffset, leaderEpoch, lag }) => {
+        if (startOffset < 0n) return { topic, partition, startOffset: null, leaderEpoch: null, lag: null };
+        return { topic, partition, startOffset: Number(startOffset), leaderEpoch: known(leaderEpoch), lag: known(lag) };
+      }),
+  );
+  return offsets.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
+/** Sets where a group without members begins, and forgets all deliveries there. Throws KafkaError. */
+export async function setShareGroupOffsets(
+  client: Client,
+  group: string,
+  offsets: readonly PartitionOffset[],
+): Promise<void> {
+  const topics = [...byTopic(offsets)].map(([topicName, own]) => ({
+    topicName,
+    partitions: own.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: BigInt(offset) })),
+  }));
+  const options = { coordinatorOf: { group }, isRepeatable: true };
+  const answer = await client.call(apiKey.AlterShareGroupOffsets, { groupId: group, topics }, options);
+  refuseError(answer.errorCode, `group ${group}`, answer.errorMessage);
+  for (const { topicName, partitions } of answer.responses) {
+    for (const each of partitions)
+      refuseError(each.errorCode, `${topicName}-${each.partitionIndex}`, each.errorMessage);
+  }
+}
+
+/** Makes a group without members forget topics. Answers the refusals by topic; throws KafkaError for one of all. */
+export async function deleteShareGroupOffsets(
+  client: Client,
+  group: string,
+  topics: readonly string[],
+): Promise<Map<string, KafkaError>> {
+  const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
+  const answer = await client.call(apiKey.DeleteShareGroupOffsets, request, { coordinatorOf: { group } });
+  refuseError(answer.errorCode, `group ${group}`, answer.errorMessage);
+  const refused = answer.responses.filter(({ errorCode: code }) => code !== errorCode.NONE);
+  return new Map(
+    refused.map((each) => [
+      each.topicName,
+      new KafkaError(each.errorCode, `topic ${each.topicName}`, each.errorMessage),
+    ]),
+  );
+}

@@ -1,0 +1,307 @@
+import { Fifo } from '../../engine/base/fifo.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Attempts } from '../attempts.ts';
+import type { KnownCluster, TopicPartition } from '../cluster.ts';
+import type { ClientConnections } from '../connections.ts';
+import { KafkaError, NoAnswer } from '../errors.ts';
+import type { PollOptions } from '../reader.ts';
+import type { LockedRecord, RecordLock } from './locked-records.ts';
+import { type SharedPartition, ShareMember } from './member.ts';
+import { type SessionOwner, type ShareFetchSettings, ShareSession, sharedPartitionKey } from './session.ts';
+
+export interface ShareConsumerSettings extends Partial<ShareFetchSettings> {
+  readonly group: string;
+  readonly topics: readonly string[];
+  /** Told when acknowledgements did not count, so that their records are delivered again. */
+  readonly onLost?: ((error: Error) => void) | undefined;
+}
+
+interface Assigned extends SharedPartition {
+  /** Null until it is looked up, and after it refused. */
+  leader: number | null;
+  /** The leader is being looked up, or that is waited for after a failure. */
+  isBusy: boolean;
+  /** Since the last success. */
+  attempts: Attempts | null;
+}
+
+interface Arrived {
+  readonly records: readonly LockedRecord[];
+  readonly lock: RecordLock;
+  taken: number;
+}
+
+/** Those of Apache Kafka's share consumer. */
+const defaultShareFetch: ShareFetchSettings = {
+  maxRecords: 500,
+  acquireMode: 'batch_optimized',
+  minBytes: 1,
+  fetchWaitMs: 500,
+  maxBytes: 50 * 1024 * 1024,
+};
+const defaultReadWaitMs = 1000;
+/** Of timers, and of numbers in a request. */
+const mostInt32 = 2 ** 31 - 1;
+
+/**
+ * Reads topics as a queue, as one member of a share group (KIP-932).
+ *
+ *     await using consumer = client.shareConsumer({ topics: ['jobs'], group: 'workers' });
+ *     for await (const record of consumer) record.accept();
+ *
+ * Records are fetched only while a read waits for them, because their locks run from then on. Acknowledgements ride on the
+ * next fetch, or leave by themselves when none follows at once. A record without one comes again when its lock ends.
+ */
+export class ShareConsumer implements AsyncDisposable {
+  private readonly cluster: KnownCluster;
+  private readonly connections: ClientConnections;
+  private readonly member: ShareMember;
+  private readonly owner: SessionOwner;
+  private readonly sessions = new Map<number, ShareSession>();
+  private partitions = new Map<string, Assigned>();
+  private readonly arrived = new Fifo<Arrived>();
+  private readonly waiting = new Set<() => void>();
+  private readCount = 0;
+  private commitCount = 0;
+  private turn = 0;
+  private isSendPlanned = false;
+  /** For the next read, and for the next commit. */
+  private failure: unknown = null;
+  private loss: unknown = null;
+  private closing: Promise<void> | null = null;
+
+  /** Throws RangeError for settings that make no sense. */
+  constructor(cluster: KnownCluster, { group, topics, onLost, ...given }: ShareConsumerSettings) {
+    const settings = { ...defaultShareFetch, ...given };
+    if (group.trim() === '' || topics.length === 0) throw new RangeError('a share consumer needs a group and topics');
+    if (!Number.isInteger(settings.maxRecords) || settings.maxRecords < 1 || settings.maxRecords > mostInt32) {
+      throw new RangeError(`maxRecords must be a whole number from 1 on, not ${settings.maxRecords}`);
+    }
+    this.cluster = cluster;
+    this.connections = cluster.openConnections();
+    this.member = new ShareMember(cluster, group, [...new Set(topics)], {
+      assigned: (partitions) => this.assign(partitions),
+      failed: (error) => this.fail(error),
+    });
+    this.owner = {
+      ...{ groupId: group, memberId: this.member.id, settings, requestTimeoutMs: cluster.settings.requestTimeoutMs },
+      connect: async (node) => this.connections.to(await cluster.addressOf(node)),
+      hasWork: () => this.planSend(),
+      received: (records, lock) => {
+        if (records.length > 0) this.arrived.push({ records, lock, taken: 0 });
+      },
+      refused: (partition, error) => void this.recover(partition as Assigned, error),
+      lost: (error) => {
+        this.loss ??= error;
+        if (onLost !== undefined) queueMicrotask(() => onLost(error as Error));
+      },
+    };
+  }
+
+  /** The partitions that the group has given this member. Other members may have the same. */
+  get assigned(): TopicPartition[] {
+    return Array.from(this.partitions.values(), ({ topic, partition }) => ({ topic, partition }));
+  }
+
+  /** Records that are locked for this member; none when none came in time. Throws KafkaError, NoAnswer. */
+  async read({ maxWaitMs = defaultReadWaitMs, maxRecords = Infinity }: PollOptions = {}): Promise<LockedRecord[]> {
+    if (this.closing !== null) throw new NoAnswer('closed', 'the share consumer was closed');
+    const endMs = performance.now() + maxWaitMs;
+    this.readCount++;
+    try {
+      for (let isFirst = true; this.closing === null; isFirst = false) {
+        const records = this.take(maxRecords);
+        if (records.length > 0) return records;
+        this.throwFailure();
+        const leftMs = endMs - performance.now();
+        if (leftMs <= 0 && !isFirst) break;
+        this.member.start();
+        this.advance();
+        await this.change(leftMs);
+      }
+      return [];
+    } finally {
+      this.readCount--;
+    }
+  }
+
+  /** One record after the other, until the consumer is closed. Records whose locks have ended meanwhile are left out. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<LockedRecord, void, void> {
+    while (this.closing === null) yield* await this.read({ maxRecords: 1 });
+  }
+
+  /** Waits until brokers have answered all acknowledgements. Throws why the first since the last commit did not count. */
+  async commit(): Promise<void> {
+    this.commitCount++;
+    try {
+      this.advance();
+      await Promise.all(Array.from(this.sessions.values(), (session) => this.settle(session)));
+    } finally {
+      this.commitCount--;
+    }
+    this.throwLoss();
+  }
+
+  /** Sends the last acknowledgements, releases all other records and leaves the group. Throws if those did not count. */
+  close(): Promise<void> {
+    this.closing ??= this.leave();
+    this.wake();
+    return this.closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  private async leave(): Promise<void> {
+    this.loss = null;
+    try {
+      await Promise.all(Array.from(this.sessions.values(), (session) => session.close()));
+    } finally {
+      await Promise.all([this.member.close(), this.connections.close()]);
+    }
+    this.throwLoss();
+  }
+
+  /** What is unsent now leaves with the request after the present one at the latest. */
+  private async settle(session: ShareSession): Promise<void> {
+    for (let requests = 0; requests < 2 && session.isUnsettled; requests++) {
+      await (this.closing ?? session.request);
+      this.advance();
+    }
+  }
+
+  private throwFailure(): void {
+    const { failure } = this;
+    this.failure = null;
+    if (failure !== null) throw failure;
+  }
+
+  private throwLoss(): void {
+    const { loss } = this;
+    this.loss = null;
+    if (loss !== null) throw loss;
+  }
+
+  private take(most: number): LockedRecord[] {
+    const taken: LockedRecord[] = [];
+    for (let next = this.arrived.first; next !== undefined && taken.length < most; next = this.arrived.first) {
+      const { records, lock } = next;
+      if (!lock.isHeld()) next.taken = records.length;
+      while (next.taken < records.length && taken.length < most) taken.push(records[next.taken++]!);
+      if (next.taken === records.length) this.arrived.shift();
+    }
+    return taken;
+  }
+
+  private change(waitMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        clearTimeout(timer);
+        this.waiting.delete(wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, Math.max(0, Math.min(waitMs, mostInt32)));
+      this.waiting.add(wake);
+    });
+  }
+
+  private wake(): void {
+    for (const wake of [...this.waiting]) wake();
+  }
+
+  private fail(error: unknown): void {
+    this.failure ??= error;
+    this.wake();
+  }
+
+  private planSend(): void {
+    if (this.isSendPlanned) return;
+    this.isSendPlanned = true;
+    setImmediate(() => {
+      this.isSendPlanned = false;
+      this.advance();
+    });
+  }
+
+  private assign(partitions: readonly SharedPartition[]): void {
+    const before = this.partitions;
+    this.partitions = new Map();
+    for (const each of partitions) {
+      const key = sharedPartitionKey(each);
+      this.partitions.set(key, before.get(key) ?? { ...each, leader: null, isBusy: false, attempts: null });
+    }
+    this.wake();
+  }
+
+  /** Gives each idle session its next request. */
+  private advance(): void {
+    if (this.closing !== null) return;
+    if (this.readCount > 0 && this.arrived.length === 0 && this.failure === null) this.fetch();
+    for (const session of this.sessions.values()) {
+      if (session.request === null && session.hasUnsent) this.follow(session.acknowledge());
+    }
+  }
+
+  /** With `record_limit` the leaders are asked in turn, so that no more records are locked than the limit says. */
+  private fetch(): void {
+    for (const each of this.partitions.values()) if (each.leader === null && !each.isBusy) void this.locate(each);
+    const { acquireMode, fetchWaitMs } = this.owner.settings;
+    const located = [...this.partitions.values()].filter(({ leader }) => leader !== null);
+    const leaders = [...Map.groupBy(located, ({ leader }) => leader!)];
+    const isInTurn = acquireMode === 'record_limit' && leaders.length > 1;
+    if (isInTurn && [...this.sessions.values()].some(({ isFetching }) => isFetching)) return;
+    for (const [node, own] of isInTurn ? [leaders[this.turn % leaders.length]!] : leaders) {
+      const session = this.sessions.get(node) ?? new ShareSession(node, this.owner);
+      this.sessions.set(node, session);
+      // A commit does not wait for a fetch that may wait itself.
+      const mustAcknowledge = session.hasUnsent && (this.commitCount > 0 || !session.fitsFetchOf(own));
+      if (session.request !== null || mustAcknowledge) continue;
+      this.turn++;
+      const fetched = session.fetch(own, isInTurn ? Math.ceil(fetchWaitMs / leaders.length) : fetchWaitMs);
+      this.follow(fetched, own);
+    }
+  }
+
+  private follow(request: Promise<void>, fetched: readonly Assigned[] = []): void {
+    void request.then(() => {
+      for (const each of fetched) if (each.leader !== null) each.attempts = null;
+      this.wake();
+      if ([...this.sessions.values()].some(({ hasUnsent }) => hasUnsent)) this.planSend();
+    });
+  }
+
+  private async locate(partition: Assigned): Promise<void> {
+    partition.isBusy = true;
+    try {
+      partition.leader = await this.cluster.leaderOf(partition);
+      partition.isBusy = false;
+      this.wake();
+    } catch (error) {
+      await this.recover(partition, error);
+    }
+  }
+
+  /** Waits before another attempt at a partition. A topic that is gone is no failure: the group takes it away soon. */
+  private async recover(partition: Assigned, error: unknown): Promise<void> {
+    partition.leader = null;
+    partition.isBusy = true;
+    this.cluster.forgetTopic(partition.topic);
+    partition.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
+    try {
+      if (!mayPass(error, partition.attempts)) this.fail(error);
+      await partition.attempts.another();
+    } catch (closed) {
+      this.fail(closed);
+    }
+    partition.isBusy = false;
+    this.wake();
+  }
+}
+
+function mayPass(error: unknown, attempts: Attempts): boolean {
+  if (!(error instanceof KafkaError)) return attempts.areOfUse(error, true);
+  return (
+    error.code === errorCode.BROKER_NOT_AVAILABLE || (error.isRetriable && error.code !== errorCode.CORRUPT_MESSAGE)
+  );
+}

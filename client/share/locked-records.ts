@@ -1,0 +1,109 @@
+/** The records that one partition of a ShareFetch answer has locked for this member. */
+import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
+import { partitionName } from '../ask-leaders.ts';
+import type { TopicPartition } from '../cluster.ts';
+import { type NamedHeader, type ReadRecord, readRecords, type TimestampType } from '../read-records.ts';
+import type { AcknowledgeType } from './acknowledgements.ts';
+
+/** What the records of one partition in one answer have in common. */
+export interface RecordLock {
+  /** False once the broker has taken the records back: the time is over, or the session is. */
+  isHeld(): boolean;
+  acknowledge(offset: number, type: AcknowledgeType): void;
+  acknowledgeRange(first: number, last: number, type: 'gap' | 'release'): void;
+}
+
+/** A record that no other member of the group gets until it is released or its lock ends. */
+export class LockedRecord implements ReadRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly timestampType: TimestampType;
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers: readonly NamedHeader[];
+  /** 1 at the first delivery. */
+  readonly deliveryCount: number;
+  /** Null once it is accepted, released or rejected. */
+  private lock: RecordLock | null;
+
+  constructor(record: ReadRecord, deliveryCount: number, lock: RecordLock) {
+    this.topic = record.topic;
+    this.partition = record.partition;
+    this.offset = record.offset;
+    this.timestampMs = record.timestampMs;
+    this.timestampType = record.timestampType;
+    this.key = record.key;
+    this.value = record.value;
+    this.headers = record.headers;
+    this.deliveryCount = deliveryCount;
+    this.lock = lock;
+  }
+
+  /** The record is done. */
+  accept(): void {
+    this.acknowledge('accept');
+  }
+
+  /** The record is to be delivered again, unless this was its last delivery. */
+  release(): void {
+    this.acknowledge('release');
+  }
+
+  /** The record is never delivered again, and becomes a dead letter if the group has a topic for them. */
+  reject(): void {
+    this.acknowledge('reject');
+  }
+
+  /** The time of the lock begins anew (KIP-1222). */
+  renew(): void {
+    this.acknowledge('renew');
+  }
+
+  /** Throws RangeError for a second word: the broker would refuse it, and all that travel with it. */
+  private acknowledge(type: AcknowledgeType): void {
+    const lock = this.lock;
+    if (lock === null) throw new RangeError(`offset ${this.offset} of ${partitionName(this)} is acknowledged already`);
+    if (type !== 'renew') this.lock = null;
+    lock.acknowledge(this.offset, type);
+  }
+}
+
+/**
+ * Batches are answered whole, so they may hold records that are not this member's: those are left out. Locked offsets
+ * without a record are acknowledged as gaps. Throws KafkaError (CORRUPT_MESSAGE), after it has released all offsets.
+ */
+export function lockedRecords(
+  from: TopicPartition,
+  { records: bytes, acquiredRecords }: Pick<PartitionData, 'records' | 'acquiredRecords'>,
+  lock: RecordLock,
+): LockedRecord[] {
+  const ranges = acquiredRecords
+    .map(({ firstOffset, lastOffset, deliveryCount }) => {
+      return { first: Number(firstOffset), last: Number(lastOffset), deliveryCount };
+    })
+    .sort((a, b) => a.first - b.first);
+  if (ranges.length === 0) return [];
+  let records: readonly ReadRecord[];
+  try {
+    records = bytes === null ? [] : readRecords(from, bytes, ranges[0]!.first, null).records;
+  } catch (error) {
+    for (const { first, last } of ranges) lock.acknowledgeRange(first, last, 'release');
+    throw error;
+  }
+  const locked: LockedRecord[] = [];
+  let at = 0;
+  for (const { first, last, deliveryCount } of ranges) {
+    let next = first;
+    for (; at < records.length && records[at]!.offset <= last; at++) {
+      const record = records[at]!;
+      if (record.offset < next) continue;
+      if (record.offset > next) lock.acknowledgeRange(next, record.offset - 1, 'gap');
+      locked.push(new LockedRecord(record, deliveryCount, lock));
+      next = record.offset + 1;
+    }
+    if (next <= last) lock.acknowledgeRange(next, last, 'gap');
+  }
+  return locked;
+}

@@ -1,0 +1,136 @@
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import type { ShareGroupHeartbeatResponse } from '../../engine/protocol/generated/share-group-heartbeat-response.js';
+import type { KnownCluster, TopicPartition } from '../cluster.ts';
+import { KafkaError, NoAnswer, refuseError } from '../errors.ts';
+
+export interface SharedPartition extends TopicPartition {
+  readonly topicId: string;
+}
+
+export interface MemberListener {
+  assigned(partitions: readonly SharedPartition[]): void;
+  /** The heartbeats have ended for a reason that does not pass; `start` begins them again. */
+  failed(error: unknown): void;
+}
+
+const joinEpoch = 0;
+const leaveEpoch = -1;
+/** The member has lost its place, and joins again under the same id. */
+const placeIsLost: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.FENCED_MEMBER_EPOCH]);
+/** A new group has partitions a moment after its first heartbeat. Until then the pauses begin so short and double. */
+const firstPauseMs = 50;
+
+/** One member of a share group (KIP-932): its heartbeats, and the partitions that their answers give it. */
+export class ShareMember {
+  readonly id = randomBytes(16).toString('base64url');
+  private readonly cluster: KnownCluster;
+  private readonly group: string;
+  private readonly topics: readonly string[];
+  private readonly listener: MemberListener;
+  private readonly stop = new AbortController();
+  private epoch = joinEpoch;
+  /** After a failure the topics are named again, and the coordinator then repeats the assignment. */
+  private isInStep = false;
+  private hasPartitions = false;
+  private mayBeMember = false;
+  private beats: Promise<void> | null = null;
+
+  constructor(cluster: KnownCluster, group: string, topics: readonly string[], listener: MemberListener) {
+    this.cluster = cluster;
+    this.group = group;
+    this.topics = topics;
+    this.listener = listener;
+  }
+
+  /** Joins the group, unless that is done or under way. */
+  start(): void {
+    this.beats ??= this.keepBeating().catch((error: unknown) => {
+      this.beats = null;
+      this.listener.failed(error);
+    });
+  }
+
+  /** Leaves the group. A coordinator that cannot be told removes the member when its session ends. */
+  async close(): Promise<void> {
+    this.stop.abort();
+    await this.beats;
+    if (!this.mayBeMember || this.cluster.signal.aborted) return;
+    try {
+      await this.heartbeat(leaveEpoch, null);
+    } catch (error) {
+      if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    }
+  }
+
+  private async keepBeating(): Promise<void> {
+    const signal = AbortSignal.any([this.stop.signal, this.cluster.signal]);
+    const { retryBackoffMaxMs } = this.cluster.settings;
+    for (let shortPauseMs = firstPauseMs; !signal.aborted; ) {
+      let pauseMs: number;
+      try {
+        const intervalMs = await this.beat();
+        pauseMs = this.hasPartitions ? intervalMs : Math.min(intervalMs, shortPauseMs);
+      } catch (error) {
+        this.isInStep = false;
+        this.cluster.forgetCoordinator('group', this.group);
+        if (!this.cluster.attempts().areOfUse(error, true)) throw error;
+        pauseMs = Math.min(retryBackoffMaxMs, shortPauseMs);
+      }
+      shortPauseMs = this.isInStep && this.hasPartitions ? firstPauseMs : 2 * pauseMs || firstPauseMs;
+      // Only the signal rejects, and the loop looks at that.
+      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  /** Answers how long the coordinator wants to wait for the next one. */
+  private async beat(): Promise<number> {
+    const answer = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
+    if (placeIsLost.has(answer.errorCode) && this.epoch !== joinEpoch) {
+      this.epoch = joinEpoch;
+      this.isInStep = false;
+      this.assign([]);
+      return 0;
+    }
+    refuseError(answer.errorCode, `share group ${this.group}`, answer.errorMessage);
+    this.epoch = answer.memberEpoch;
+    this.mayBeMember = true;
+    if (answer.assignment !== null) {
+      const named = answer.assignment.topicPartitions.map(async ({ topicId, partitions }) => {
+        const topic = await this.nameOf(topicId);
+        return partitions.map((partition) => ({ topic, topicId, partition }));
+      });
+      this.assign((await Promise.all(named)).flat());
+    }
+    this.isInStep = true;
+    return answer.heartbeatIntervalMs;
+  }
+
+  private assign(partitions: readonly SharedPartition[]): void {
+    this.hasPartitions = partitions.length > 0;
+    this.listener.assigned(partitions);
+  }
+
+  /** Throws KafkaError (UNKNOWN_TOPIC_ID) where brokers do not agree about the topic yet. */
+  private async nameOf(topicId: string): Promise<string> {
+    const find = () => this.topics.find((name) => this.cluster.lastKnown(name)?.id === topicId);
+    if (find() === undefined) await this.cluster.readMetadata(this.topics);
+    const name = find();
+    if (name === undefined) throw new KafkaError(errorCode.UNKNOWN_TOPIC_ID, `topic ${topicId}`);
+    return name;
+  }
+
+  private async heartbeat(memberEpoch: number, topics: readonly string[] | null): Promise<ShareGroupHeartbeatResponse> {
+    const { cluster, group: groupId, id: memberId } = this;
+    const node = await cluster.coordinatorOf('group', groupId);
+    const coordinator = await cluster.connections.to(await cluster.addressOf(node));
+    return coordinator.call(apiKey.ShareGroupHeartbeat, {
+      groupId,
+      memberId,
+      memberEpoch,
+      subscribedTopicNames: topics,
+    });
+  }
+}

@@ -1,0 +1,263 @@
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
+import { partitionName } from '../ask-leaders.ts';
+import type { KnownBroker } from '../broker.ts';
+import { KafkaError, refuseError } from '../errors.ts';
+import { PendingAcknowledgements } from './acknowledgements.ts';
+import { type LockedRecord, lockedRecords, type RecordLock } from './locked-records.ts';
+import type { SharedPartition } from './member.ts';
+
+export interface ShareFetchSettings {
+  /** With `batch_optimized` a broker locks whole batches, so it may lock more; `record_limit` is strict (KIP-1206). */
+  readonly maxRecords: number;
+  readonly acquireMode: 'batch_optimized' | 'record_limit';
+  /** A broker answers when it has so many bytes, or after this time. */
+  readonly minBytes: number;
+  readonly fetchWaitMs: number;
+  readonly maxBytes: number;
+}
+
+/** What a session needs of its consumer. */
+export interface SessionOwner {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly settings: ShareFetchSettings;
+  readonly requestTimeoutMs: number;
+  connect(node: number): Promise<KnownBroker>;
+  /** There is an acknowledgement to send, and there was none before. */
+  hasWork(): void;
+  received(records: LockedRecord[], lock: RecordLock): void;
+  /** The partition could not be read. */
+  refused(partition: SharedPartition, error: unknown): void;
+  /** Acknowledgements did not count: their records are delivered again. */
+  lost(error: unknown): void;
+}
+
+interface Unsent {
+  readonly partition: SharedPartition;
+  readonly acknowledgements: PendingAcknowledgements;
+}
+
+const acquireModes = { batch_optimized: 0, record_limit: 1 } as const;
+const openEpoch = 0;
+const closeEpoch = -1;
+const lastEpoch = 2 ** 31 - 1;
+const firstVersionWithRenewal = 2;
+
+export function sharedPartitionKey({ topicId, partition }: Omit<SharedPartition, 'topic'>): string {
+  return `${topicId} ${partition}`;
+}
+
+/**
+ * The share session with one broker. Its requests are numbered, so there is one at a time. It ends with its connection or
+ * with any request that fails as a whole; the broker then takes back what it had locked, and the next fetch opens another.
+ */
+export class ShareSession {
+  /** Set while a request is under way; resolves when its answer has been dealt with. */
+  request: Promise<void> | null = null;
+  isFetching = false;
+  private readonly node: number;
+  private readonly owner: SessionOwner;
+  private broker: KnownBroker | null = null;
+  private epoch = openEpoch;
+  /** Counts the sessions that have ended: a lock belongs to one of them. */
+  private generation = 0;
+  /** What the broker knows that the session reads. */
+  private partitions = new Map<string, SharedPartition>();
+  private unsent = new Map<string, Unsent>();
+  private carriesAcknowledgements = false;
+
+  constructor(node: number, owner: SessionOwner) {
+    this.node = node;
+    this.owner = owner;
+  }
+
+  get hasUnsent(): boolean {
+    return this.unsent.size > 0;
+  }
+
+  /** Whether any acknowledgement still waits for its answer. */
+  get isUnsettled(): boolean {
+    return this.hasUnsent || this.carriesAcknowledgements;
+  }
+
+  /** Whether what is unsent may ride on a fetch of these partitions. A fetch with a renewal must not ask for records. */
+  fitsFetchOf(partitions: readonly SharedPartition[]): boolean {
+    const keys = new Set(partitions.map(sharedPartitionKey));
+    return [...this.unsent].every(([key, { acknowledgements }]) => keys.has(key) && !acknowledgements.hasRenewal);
+  }
+
+  /** Locks records of these partitions, and carries what is unsent. */
+  fetch(partitions: readonly SharedPartition[], maxWaitMs: number): Promise<void> {
+    this.isFetching = true;
+    return this.run(partitions, (broker, sent) => this.fetchOn(broker, sent, partitions, maxWaitMs));
+  }
+
+  acknowledge(): Promise<void> {
+    return this.run([], (broker, sent) => this.acknowledgeOn(broker, sent, this.epoch));
+  }
+
+  /** Sends what is unsent; the broker releases all other records. */
+  async close(): Promise<void> {
+    await this.request;
+    if (this.epoch !== openEpoch) await this.run([], (broker, sent) => this.acknowledgeOn(broker, sent, closeEpoch));
+    this.end();
+  }
+
+  private run(
+    fetched: readonly SharedPartition[],
+    exchange: (broker: KnownBroker, sent: Map<string, Unsent>) => Promise<void>,
+  ): Promise<void> {
+    if (this.broker?.connection.isClosed === true) this.end();
+    const sent = this.unsent;
+    this.unsent = new Map();
+    this.carriesAcknowledgements = sent.size > 0;
+    const attempt = async (): Promise<void> => {
+      if (fetched.length > 0) this.broker ??= await this.owner.connect(this.node);
+      if (this.broker !== null) await exchange(this.broker, sent);
+    };
+    this.request = attempt()
+      .catch((error: unknown) => {
+        if (sent.size > 0) this.owner.lost(error);
+        this.end();
+        for (const partition of fetched) this.owner.refused(partition, error);
+      })
+      .finally(() => {
+        this.request = null;
+        this.isFetching = false;
+        this.carriesAcknowledgements = false;
+      });
+    return this.request;
+  }
+
+  /** The connection is closed too, because that makes the broker release the records at once. */
+  private end(): void {
+    for (const { partition } of this.unsent.values()) this.owner.lost(sessionEnded(partition));
+    void this.broker?.connection.close();
+    this.broker = null;
+    this.epoch = openEpoch;
+    this.generation++;
+    this.partitions = new Map();
+    this.unsent = new Map();
+  }
+
+  private async fetchOn(
+    broker: KnownBroker,
+    sent: ReadonlyMap<string, Unsent>,
+    partitions: readonly SharedPartition[],
+    maxWaitMs: number,
+  ): Promise<void> {
+    const { groupId, memberId, settings, requestTimeoutMs } = this.owner;
+    const { minBytes, maxBytes, maxRecords, acquireMode } = settings;
+    const wanted = new Map(partitions.map((each) => [sharedPartitionKey(each), each]));
+    const named = [...wanted].flatMap(([key, each]) => (sent.has(key) || !this.partitions.has(key) ? [each] : []));
+    const forgotten = [...this.partitions].flatMap(([key, each]) => (wanted.has(key) ? [] : [each]));
+    const request = {
+      ...{ groupId, memberId, shareSessionEpoch: this.epoch, maxWaitMs, minBytes, maxBytes },
+      ...{ maxRecords, batchSize: maxRecords, shareAcquireMode: acquireModes[acquireMode] },
+      topics: topicsOf(named, sent),
+      forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
+    };
+    const answer = await broker.call(apiKey.ShareFetch, request, { timeoutMs: maxWaitMs + requestTimeoutMs });
+    refuseError(answer.errorCode, `ShareFetch from node ${this.node}`, answer.errorMessage);
+    this.nextEpoch();
+    this.partitions = wanted;
+    for (const { topicId, partitions: answers } of answer.responses) {
+      for (const data of answers) {
+        const partition = wanted.get(sharedPartitionKey({ topicId, partition: data.partitionIndex }));
+        if (partition === undefined) continue;
+        this.noteOutcome(partition, data.acknowledgeErrorCode, data.acknowledgeErrorMessage);
+        this.take(partition, data, answer.acquisitionLockTimeoutMs);
+      }
+    }
+  }
+
+  private take(partition: SharedPartition, data: PartitionData, lockMs: number): void {
+    try {
+      refuseError(data.errorCode, `partition ${partitionName(partition)}`, data.errorMessage);
+      const lock = this.lockOf(partition, lockMs);
+      this.owner.received(lockedRecords(partition, data, lock), lock);
+    } catch (error) {
+      this.owner.refused(partition, error);
+    }
+  }
+
+  private async acknowledgeOn(broker: KnownBroker, sent: ReadonlyMap<string, Unsent>, epoch: number): Promise<void> {
+    const { groupId, memberId } = this.owner;
+    const all = [...sent.values()];
+    const isRenewAck = all.some(({ acknowledgements }) => acknowledgements.hasRenewal);
+    if (isRenewAck && broker.versionOf(apiKey.ShareAcknowledge) < firstVersionWithRenewal) {
+      throw new KafkaError(errorCode.UNSUPPORTED_VERSION, `node ${this.node}`, 'renewing a lock needs Kafka 4.2');
+    }
+    const topics = topicsOf(
+      all.map(({ partition }) => partition),
+      sent,
+    );
+    const request = { groupId, memberId, shareSessionEpoch: epoch, isRenewAck, topics };
+    const answer = await broker.call(apiKey.ShareAcknowledge, request);
+    refuseError(answer.errorCode, `ShareAcknowledge to node ${this.node}`, answer.errorMessage);
+    this.nextEpoch();
+    for (const { topicId, partitions } of answer.responses) {
+      for (const { partitionIndex: partition, errorCode: code, errorMessage } of partitions) {
+        const asked = sent.get(sharedPartitionKey({ topicId, partition }));
+        if (asked !== undefined) this.noteOutcome(asked.partition, code, errorMessage);
+      }
+    }
+  }
+
+  private nextEpoch(): void {
+    this.epoch = this.epoch === lastEpoch ? 1 : this.epoch + 1;
+  }
+
+  private noteOutcome(partition: SharedPartition, code: number, text: string | null): void {
+    if (code !== errorCode.NONE) this.owner.lost(new KafkaError(code, acknowledging(partition), text));
+  }
+
+  private lockOf(partition: SharedPartition, lockMs: number): RecordLock {
+    const { generation } = this;
+    const key = sharedPartitionKey(partition);
+    const endMs = lockMs > 0 ? performance.now() + lockMs : Number.POSITIVE_INFINITY;
+    const pending = (): PendingAcknowledgements | null => {
+      if (this.generation !== generation) {
+        this.owner.lost(sessionEnded(partition));
+        return null;
+      }
+      let unsent = this.unsent.get(key);
+      if (unsent === undefined) {
+        unsent = { partition, acknowledgements: new PendingAcknowledgements() };
+        this.unsent.set(key, unsent);
+        this.owner.hasWork();
+      }
+      return unsent.acknowledgements;
+    };
+    return {
+      isHeld: () =>
+        this.generation === generation && this.broker?.connection.isClosed === false && performance.now() < endMs,
+      acknowledge: (offset, type) => pending()?.add(offset, type),
+      acknowledgeRange: (first, last, type) => pending()?.addRange(first, last, type),
+    };
+  }
+}
+
+function acknowledging(partition: SharedPartition): string {
+  return `acknowledging records of ${partitionName(partition)}`;
+}
+
+function sessionEnded(partition: SharedPartition): KafkaError {
+  const why = 'the session that locked them has ended, so they are delivered again';
+  return new KafkaError(errorCode.SHARE_SESSION_NOT_FOUND, acknowledging(partition), why);
+}
+
+function topicsOf(partitions: readonly SharedPartition[], sent: ReadonlyMap<string, Unsent>) {
+  return Array.from(
+    Map.groupBy(partitions, ({ topicId }) => topicId),
+    ([topicId, own]) => ({
+      topicId,
+      partitions: own.map((each) => ({
+        partitionIndex: each.partition,
+        acknowledgementBatches: sent.get(sharedPartitionKey(each))?.acknowledgements.batches() ?? [],
+      })),
+    }),
+  );
+}

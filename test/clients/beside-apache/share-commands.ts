@@ -1,0 +1,131 @@
+/** The commands for share groups: ours print what Apache Kafka's print, on its broker and on ours. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { connect } from '../../../client/client.ts';
+import { shareGroupOffsets } from '../../../client/share-groups.ts';
+import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { compareCommands, type Line } from '../../support/apache/same-command.ts';
+import { makeTempDir } from '../../support/nodes/temp-dir.ts';
+import { until } from '../../support/nodes/until.ts';
+import { nodes } from './pair.ts';
+
+const brokers = () => [nodes.theirs];
+
+function compare(bootstrap: string, lines: readonly Line[]): Promise<void> {
+  return compareCommands(nodes.tools, lines, {
+    more: ['--bootstrap-server', bootstrap],
+    replace: [
+      [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}/g, 'TIME'],
+      [/(?<=TIME, [\d.]+, )[\d.]+, [\d.]+(, \d+, )\d+/g, 'RATE, RATE$1MS'],
+      [
+        /Valid states are: .*/g,
+        (found) =>
+          found
+            .split(/:? |, /)
+            .sort()
+            .join(' ')
+            .replaceAll(',', ''),
+      ],
+    ],
+  });
+}
+
+const groups = (words: string): string => `kafka-share-groups ${words}`;
+const reset = (words: string): string => groups(`--reset-offsets --group workers@ ${words}`);
+const consume = (words: string): string =>
+  `kafka-console-share-consumer --topic jobs@ --group workers@ --timeout-ms 120000 ${words}`;
+
+test('wrong command lines for share groups are refused in the same words', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  await compare(nodes.theirs.bootstrap, [
+    ...['--list --describe --all-groups', '--list --members --verbose', '--list --state busy', '--list --group a'].map(
+      groups,
+    ),
+    ...['--describe', '--describe --group a --state --members', '--describe --group a --state empty'].map(groups),
+    ...['--delete', '--delete --group a --all-groups', '--delete --group a --topic t'].map(groups),
+    ...['--delete-offsets --group a', '--reset-offsets --execute', '--describe --group a --topic t'].map(groups),
+    ...['', '--execute --dry-run', '--execute', '--execute --topic t', '--execute --topic t --all-topics'].map(reset),
+    reset('--execute --topic t --to-latest --to-earliest'),
+    'kafka-console-share-consumer --group a',
+    ...['--reject --release', '--command-property group.id=z', '--property a=b --formatter-property a=b'].map(consume),
+    'kafka-share-consumer-perf-test --topic t',
+    'kafka-share-consumer-perf-test --num-records 1',
+  ]);
+});
+
+test('a share group is made, read, described, reset and deleted', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of brokers()) {
+    await using client = await connect({ bootstrap });
+    const sides = ['-apache', '-native'];
+    for (const side of sides) {
+      await client.admin.createTopic({ name: `jobs${side}`, partitions: 1 });
+      await using producer = client.producer();
+      for (let n = 0; n < 6; n++) await producer.send({ topic: `jobs${side}`, key: `k${n}`, value: `job ${n}` });
+    }
+    /** The lag is written a moment after the answer to an acknowledgement. */
+    const settled = async (lag: number): Promise<void> => {
+      for (const side of sides) {
+        await until(async () => (await shareGroupOffsets(client, `workers${side}`))[0]?.lag === lag);
+      }
+    };
+    const one = '--command-property share.acquire.mode=record_limit --command-property max.poll.records=1';
+    await compare(bootstrap, [
+      groups('--describe --group workers@'),
+      reset('--topic jobs@ --to-earliest --dry-run'),
+      reset('--topic jobs@ --to-offset 1 --execute'),
+      groups('--describe --group workers@ --verbose'),
+      consume(`${one} --max-messages 2 --release --property print.delivery=true --property print.offset=true`),
+      consume(`${one} --max-messages 2 --formatter-property print.key=true --formatter-property print.delivery=true`),
+      consume(`${one} --max-messages 1 --reject`),
+    ]);
+    await settled(2);
+    const file = join(makeTempDir('millrace-share-'), 'offsets.csv');
+    writeFileSync(file, 'someone-else,jobs-apache,0,1\n');
+    await compare(bootstrap, [
+      ...['', '--state', '--members'].map((words) => groups(`--describe --group workers@ ${words}`)),
+      { line: groups('--list'), anyOrder: true },
+      { line: groups('--list --state empty,stable'), anyOrder: true },
+      { line: 'kafka-groups --list --share', anyOrder: true },
+      'kafka-configs --alter --entity-type groups --entity-name workers@ --add-config share.delivery.count.limit=3',
+      'kafka-configs --alter --group workers@ --add-config share.delivery.count.limit=1',
+      'kafka-consumer-groups --describe --group workers@',
+      reset('--all-topics --to-current --dry-run --export'),
+      reset('--topic jobs@:0 --to-latest --dry-run'),
+      reset('--topic jobs@:7 --to-latest --dry-run'),
+      reset('--topic nothing --to-latest --dry-run'),
+      reset(`--from-file ${file} --dry-run`),
+      reset('--topic jobs@ --to-datetime 2020-01-01T00:00:00.000 --execute'),
+      'kafka-share-consumer-perf-test --topic jobs@ --group workers@ --messages 6 --show-consumer-stats --timeout 120000',
+      groups('--delete-offsets --group nobody --topic jobs@'),
+      groups('--delete-offsets --group workers@ --topic jobs@ --topic nothing'),
+      groups('--describe --group workers@'),
+      groups('--delete --group workers@ --group nobody'),
+      groups('--describe --group workers@ --state'),
+    ]);
+  }
+});
+
+test('a share group with a member is described, and refuses changes', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of brokers()) {
+    await using client = await connect({ bootstrap, clientId: 'a-worker' });
+    await client.admin.createTopic({ name: 'busy', partitions: 2 });
+    await using consumer = client.shareConsumer({ group: 'busy', topics: ['busy'], fetchWaitMs: 10 });
+    await until(async () => {
+      assert.deepEqual(await consumer.read({ maxWaitMs: 50 }), []);
+      return consumer.assigned.length === 2;
+    });
+    await compare(bootstrap, [
+      ...['--members', '--members --verbose', '--state --verbose', '--offsets'].map((words) =>
+        groups(`--describe --group busy ${words}`),
+      ),
+      groups('--list --state stable'),
+      groups('--delete --group busy'),
+      groups('--delete-offsets --group busy --topic busy'),
+      groups('--reset-offsets --group busy --topic busy --to-earliest --execute'),
+    ]);
+  }
+});

@@ -1,0 +1,88 @@
+/** Our share consumer does the same on Apache Kafka's broker and on ours. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Client, connect } from '../../../client/client.ts';
+import type { ShareConsumer } from '../../../client/share/consumer.ts';
+import type { LockedRecord } from '../../../client/share/locked-records.ts';
+import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
+import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { patienceMs, until } from '../../support/nodes/until.ts';
+import { nodes } from './pair.ts';
+
+const brokers = () => [nodes.theirs];
+
+/** A topic with one batch in each partition, and a group of the same name that begins at its first record. */
+async function fill(client: Client, name: string, partitions: number, count: number): Promise<void> {
+  await client.admin.createTopic({ name, partitions });
+  await using producer = client.producer({ lingerMs: 20 });
+  const places = Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, offset: 0 }));
+  await Promise.all(
+    places.flatMap((place) => Array.from({ length: count }, (_, n) => producer.send({ ...place, value: `job ${n}` }))),
+  );
+  await setShareGroupOffsets(client, name, places);
+}
+
+const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read({ maxWaitMs: patienceMs });
+const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each.offset}x${each.deliveryCount}`);
+
+function isDone(client: Client, group: string, startOffset: number): Promise<void> {
+  return until(async () => (await shareGroupOffsets(client, group)).every((each) => each.startOffset === startOffset));
+}
+
+test('a share consumer accepts, releases, rejects and renews, and gives the rest back when it closes', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of brokers()) {
+    await using client = await connect({ bootstrap });
+    await fill(client, 'words', 1, 6);
+    const settings = { group: 'words', topics: ['words'], fetchWaitMs: 50 };
+    const first = client.shareConsumer({ ...settings, acquireMode: 'record_limit', maxRecords: 4 });
+    const records = await read(first);
+    assert.deepEqual(seen(records), ['0x1', '1x1', '2x1', '3x1']);
+    assert.equal(Buffer.from(records[3]!.value!).toString(), 'job 3');
+    records[0]!.accept();
+    records[1]!.release();
+    records[2]!.reject();
+    records[3]!.renew();
+    assert.throws(() => records[0]!.release(), /offset 0 of words-0 is acknowledged already/);
+    await first.commit();
+    const again = await read(first);
+    assert.deepEqual(seen(again).slice(0, 1), ['1x2']);
+    again[0]!.accept();
+    records[3]!.accept();
+    await first.close();
+    assert.deepEqual((await describeShareGroup(client, 'words')).members, []);
+    await isDone(client, 'words', 4);
+    await using second = client.shareConsumer(settings);
+    const rest: LockedRecord[] = [];
+    while (rest.length < 2) rest.push(...(await read(second)));
+    assert.deepEqual(rest.map(({ offset }) => offset).sort(), [4, 5]);
+    for (const record of rest) record.accept();
+    // Nothing follows them: they leave by themselves.
+    await isDone(client, 'words', 6);
+  }
+});
+
+test('share consumers get each record of several partitions once between them', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of brokers()) {
+    await using client = await connect({ bootstrap });
+    await fill(client, 'many', 3, 100);
+    const done: string[] = [];
+    const work = async (acquireMode: 'record_limit' | 'batch_optimized'): Promise<void> => {
+      const settings = { group: 'many', topics: ['many'], fetchWaitMs: 50, maxRecords: 7, acquireMode };
+      await using consumer = client.shareConsumer(settings);
+      while (done.length < 300) {
+        const records = await consumer.read({ maxWaitMs: 50 });
+        assert.ok(acquireMode === 'batch_optimized' || records.length <= 7);
+        for (const record of records) {
+          done.push(`${record.partition} ${record.offset}`);
+          record.accept();
+        }
+      }
+      await consumer.commit();
+    };
+    await Promise.all([work('record_limit'), work('record_limit'), work('batch_optimized')]);
+    assert.deepEqual([done.length, new Set(done).size], [300, 300]);
+    await isDone(client, 'many', 100);
+  }
+});

@@ -8,7 +8,7 @@ import { join, relative, resolve } from 'node:path';
 import type { BuildOptions } from 'esbuild';
 import { type BundleName, bundles, sourceStamp } from '../bin/source-stamp.js';
 import { licenceTexts } from './licences.ts';
-import { writePackageTypes } from './package-types.ts';
+import { packageEntries, writePackageTypes } from './package-types.ts';
 import { packagesBesideBundle } from './packed-manifest.ts';
 import { repositoryRoot } from './source-files.ts';
 
@@ -89,7 +89,7 @@ if (bundler !== null) {
   // V8 keeps the bytecode of a script that has run (workers/cached-embedded.ts).
   await bundler.build({
     ...common,
-    entryPoints: ['embed/index.ts', 'workers/embedded.ts', 'workers/cached-embedded.ts'],
+    entryPoints: ['embed/index.ts', 'embed/queue.ts', 'workers/embedded.ts', 'workers/cached-embedded.ts'],
     format: 'cjs',
     supported: { 'dynamic-import': false },
     outExtension: { '.js': '.cjs' },
@@ -98,7 +98,8 @@ if (bundler !== null) {
   });
   const ofConsole = await buildConsole(join(partial, 'console'));
   writeFileSync(join(partial, 'licences.txt'), licenceTexts([...Object.keys(metafile.inputs), ...ofConsole]));
-  writeFileSync(join(partial, 'embed/index.js'), "export * from './index.cjs';\n");
+  for (const name of packageEntries)
+    writeFileSync(join(partial, `embed/${name}.js`), `export * from './${name}.cjs';\n`);
   writePackageTypes(join(partial, 'embed'));
   for (const [path, stamp] of stamps) writeFileSync(join(partial, relative('dist', path)), stamp);
   rmSync(dist, { recursive: true, force: true });

@@ -1,9 +1,12 @@
-/** The types that other programs see of the package: the declarations of embed/index.ts. */
+/** The types that other programs see of the package: the declarations of its entries. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { repositoryRoot } from './source-files.ts';
+
+/** Files in embed/ that package.json exports. */
+export const packageEntries = ['index', 'queue'];
 
 const options = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--noCheck', '--skipLibCheck'];
 const language = ['--module', 'nodenext', '--target', 'esnext', '--types', 'node', '--allowImportingTsExtensions'];
@@ -30,9 +33,9 @@ function declarationsOf(name: string, folder: string, found = new Map<string, st
 export function writePackageTypes(folder: string): void {
   const made = mkdtempSync(join(tmpdir(), 'millrace-types-'));
   try {
-    const files = ['embed/index.ts', '--outDir', made, '--rootDir', '.'];
+    const files = [...packageEntries.map((name) => `embed/${name}.ts`), '--outDir', made, '--rootDir', '.'];
     execFileSync('node_modules/.bin/tsc', [...options, ...language, ...files], { cwd: repositoryRoot });
-    for (const [name, text] of declarationsOf('index', join(made, 'embed')))
+    for (const [name, text] of packageEntries.flatMap((entry) => [...declarationsOf(entry, join(made, 'embed'))]))
       for (const [ending, imported] of endings)
         writeFileSync(join(folder, name + ending), text.replaceAll(/(from '\.\/[\w-]+)\.ts'/g, `$1${imported}'`));
   } finally {

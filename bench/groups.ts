@@ -75,7 +75,7 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
   return overRounds({ ...load, members, properties }, properties, options, progress, round);
 }
 
-async function overRounds(
+export async function overRounds(
   details: Readonly<Record<string, unknown>>,
   properties: Readonly<Record<string, string>>,
   options: Options,

@@ -19,6 +19,11 @@ export const workloadNames = [
   'group-200-consumer',
   'groups-10000',
   'groups-10000-consumer',
+  'share',
+  'share-10',
+  'share-latency',
+  'share-1000',
+  'share-1000-waiting',
   'start',
   'memory',
   'stall',
@@ -34,6 +39,11 @@ export const longWorkloads: readonly WorkloadName[] = [
   'group-200-consumer',
   'groups-10000',
   'groups-10000-consumer',
+  'share',
+  'share-10',
+  'share-latency',
+  'share-1000',
+  'share-1000-waiting',
 ];
 
 /** Of every load, where nothing else is said. `rate`: messages a second of the latency workload. */

@@ -107,6 +107,11 @@ function secondsOf(workload: WorkloadName, options: Options): number {
     case 'group-200-consumer':
     case 'groups-10000-consumer':
       return brokersStartSeconds + allRounds * brokers * groupSeconds;
+    case 'share':
+    case 'share-10':
+    case 'share-latency':
+    case 'share-1000':
+    case 'share-1000-waiting':
     case 'commits':
     case 'transactions':
     case 'transactions-100':

@@ -11,6 +11,7 @@ import { withUsedPages } from './pages.ts';
 import type { Step } from './plan.ts';
 import type { Progress } from './progress.ts';
 import type { Measured, RunResult } from './report.ts';
+import { runShare } from './share/share.ts';
 import { runStall } from './stall/stall.ts';
 import { runMemory, runStart } from './start.ts';
 import { runThroughput } from './throughput.ts';
@@ -111,6 +112,12 @@ function runWorkload(workload: WorkloadName, options: Options, progress: Progres
     case 'groups-10000':
     case 'groups-10000-consumer':
       return runGroup(workload, options, progress);
+    case 'share':
+    case 'share-10':
+    case 'share-latency':
+    case 'share-1000':
+    case 'share-1000-waiting':
+      return runShare(workload, options, progress);
     case 'micro':
       return runMicro(options, progress);
     case 'java-produce':

@@ -9,3 +9,5 @@ import './beside-apache/topic-commands.ts';
 import './beside-apache/record-commands.ts';
 import './beside-apache/group-commands.ts';
 import './beside-apache/performance-commands.ts';
+import './beside-apache/share-commands.ts';
+import './beside-apache/share-consumer.ts';

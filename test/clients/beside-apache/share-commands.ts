@@ -19,15 +19,8 @@ function compare(bootstrap: string, lines: readonly Line[]): Promise<void> {
     replace: [
       [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}/g, 'TIME'],
       [/(?<=TIME, [\d.]+, )[\d.]+, [\d.]+(, \d+, )\d+/g, 'RATE, RATE$1MS'],
-      [
-        /Valid states are: .*/g,
-        (found) =>
-          found
-            .split(/:? |, /)
-            .sort()
-            .join(' ')
-            .replaceAll(',', ''),
-      ],
+      // Java prints these lists in the order of a hash table.
+      [/(?<=Valid states are: |Detected group ids: ).*/g, (found) => found.split(', ').sort().join(', ')],
     ],
   });
 }

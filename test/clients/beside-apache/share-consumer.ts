@@ -25,8 +25,9 @@ async function fill(client: Client, name: string, partitions: number, count: num
 const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read({ maxWaitMs: patienceMs });
 const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each.offset}x${each.deliveryCount}`);
 
-function isDone(client: Client, group: string, startOffset: number): Promise<void> {
-  return until(async () => (await shareGroupOffsets(client, group)).every((each) => each.startOffset === startOffset));
+/** Apache Kafka stores a start offset with the next change, so only the lag tells at once. */
+function lagIs(client: Client, group: string, lag: number): Promise<void> {
+  return until(async () => (await shareGroupOffsets(client, group)).every((each) => each.lag === lag));
 }
 
 test('a share consumer accepts, releases, rejects and renews, and gives the rest back when it closes', async (t) => {
@@ -51,14 +52,14 @@ test('a share consumer accepts, releases, rejects and renews, and gives the rest
     records[3]!.accept();
     await first.close();
     assert.deepEqual((await describeShareGroup(client, 'words')).members, []);
-    await isDone(client, 'words', 4);
+    await lagIs(client, 'words', 2);
     await using second = client.shareConsumer(settings);
     const rest: LockedRecord[] = [];
     while (rest.length < 2) rest.push(...(await read(second)));
     assert.deepEqual(rest.map(({ offset }) => offset).sort(), [4, 5]);
     for (const record of rest) record.accept();
     // Nothing follows them: they leave by themselves.
-    await isDone(client, 'words', 6);
+    await lagIs(client, 'words', 0);
   }
 });
 
@@ -83,6 +84,6 @@ test('share consumers get each record of several partitions once between them', 
     };
     await Promise.all([work('record_limit'), work('record_limit'), work('batch_optimized')]);
     assert.deepEqual([done.length, new Set(done).size], [300, 300]);
-    await isDone(client, 'many', 100);
+    await lagIs(client, 'many', 0);
   }
 });

@@ -1,0 +1,111 @@
+/** Members of a share group for a load. They acknowledge what a broker says it has locked, and decode no record. */
+import type { KnownBroker } from '../../client/broker.ts';
+import { KnownCluster } from '../../client/cluster.ts';
+import type { ClientConnections } from '../../client/connections.ts';
+import { refuseError } from '../../client/errors.ts';
+import { acknowledgeTypes } from '../../client/share/acknowledgements.ts';
+import { ShareMember } from '../../client/share/member.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import type { AcquiredRecords } from '../../engine/protocol/generated/share-fetch-response.js';
+import type { Topic } from '../load/topics.ts';
+
+export interface LockLimit {
+  readonly maxRecords: number;
+  /** `record_limit` in place of `batch_optimized`. */
+  readonly isStrict: boolean;
+}
+
+const fetchWaitMs = 500;
+/** So many members join, or connect, at a time. */
+const membersAtOnce = 50;
+
+/** A member that reads the only partition of a topic. Any error of a broker ends the run. */
+export class LoadMember {
+  private readonly member: ShareMember;
+  private readonly connections: ClientConnections;
+  private readonly assigned = Promise.withResolvers<void>();
+  private readonly groupId: string;
+  private readonly topic: Topic;
+  private broker!: KnownBroker;
+  private epoch = 0;
+  private locked: readonly AcquiredRecords[] = [];
+
+  constructor(cluster: KnownCluster, groupId: string, topic: Topic) {
+    this.groupId = groupId;
+    this.topic = topic;
+    this.connections = cluster.openConnections();
+    this.member = new ShareMember(cluster, groupId, [topic.name], {
+      assigned: (partitions) => partitions.length > 0 && this.assigned.resolve(),
+      failed: this.assigned.reject,
+    });
+  }
+
+  async join(port: number): Promise<void> {
+    this.member.start();
+    this.broker = await this.connections.to({ host: '127.0.0.1', port });
+  }
+
+  /** Resolves when the group has given the member the partition. */
+  ready(): Promise<void> {
+    return this.assigned.promise;
+  }
+
+  /** Accepts what it holds and locks more, with one request. Answers how many records it has now. */
+  async fetch({ maxRecords, isStrict }: LockLimit): Promise<number> {
+    const limits = { maxWaitMs: fetchWaitMs, minBytes: 1, maxBytes: 1024 * 1024, maxRecords, batchSize: maxRecords };
+    const answer = await this.broker.call(apiKey.ShareFetch, {
+      ...this.nextRequest(),
+      ...limits,
+      shareAcquireMode: Number(isStrict),
+    });
+    refuseError(answer.errorCode, 'ShareFetch', answer.errorMessage);
+    const data = answer.responses[0]?.partitions[0];
+    if (data === undefined) return 0;
+    refuseError(data.acknowledgeErrorCode, 'an acknowledgement', data.acknowledgeErrorMessage);
+    refuseError(data.errorCode, 'ShareFetch', data.errorMessage);
+    this.locked = data.acquiredRecords;
+    return this.locked.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
+  }
+
+  /** Accepts what it holds, and waits until the broker has stored that. */
+  async accept(): Promise<void> {
+    if (this.locked.length === 0) return;
+    const answer = await this.broker.call(apiKey.ShareAcknowledge, this.nextRequest());
+    refuseError(answer.errorCode || answer.responses[0].partitions[0].errorCode, 'ShareAcknowledge');
+  }
+
+  async leave(): Promise<void> {
+    await this.connections.close();
+    await this.member.close();
+  }
+
+  private nextRequest() {
+    const acknowledgementBatches = this.locked.map(({ firstOffset, lastOffset }) => {
+      return { firstOffset, lastOffset, acknowledgeTypes: [acknowledgeTypes.accept] };
+    });
+    this.locked = [];
+    const topics = [{ topicId: this.topic.id, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }];
+    return { groupId: this.groupId, memberId: this.member.id, shareSessionEpoch: this.epoch++, topics };
+  }
+}
+
+/** Does `work` with members that all have the partition, and lets them leave. */
+export async function withMembers<T>(
+  { port, group, topic, count }: { port: number; group: string; topic: Topic; count: number },
+  work: (members: readonly LoadMember[]) => Promise<T>,
+): Promise<T> {
+  await using cluster = new KnownCluster({ bootstrap: `127.0.0.1:${port}`, clientId: 'bench' });
+  const members = Array.from({ length: count }, () => new LoadMember(cluster, group, topic));
+  const ready = Promise.all(members.map((member) => member.ready()));
+  const joined = async (): Promise<void> => {
+    for (let at = 0; at < count; at += membersAtOnce) {
+      await Promise.all(members.slice(at, at + membersAtOnce).map((member) => member.join(port)));
+    }
+  };
+  try {
+    await Promise.all([joined(), ready]);
+    return await work(members);
+  } finally {
+    await Promise.all(members.map((member) => member.leave()));
+  }
+}

@@ -1,7 +1,20 @@
+import { errorCode } from '../protocol/errors.ts';
+import { isWritable } from '../protocol/utf8.ts';
 import type { BrokerServices } from './services.ts';
 
 /** Whether the consumer protocol is switched on, for the cluster and on this broker. */
 export function servesConsumerProtocol(services: BrokerServices): boolean {
   const level = services.cluster().features.find(({ name }) => name === 'group.version')?.level ?? 0;
   return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes('consumer');
+}
+
+/** Whether share groups are switched on for the cluster. */
+export function servesShareGroups(services: Pick<BrokerServices, 'cluster'>): boolean {
+  return services.cluster().features.some(({ name, level }) => name === 'share.version' && level > 0);
+}
+
+/** The error code for a request about the offsets of a share group that cannot exist; otherwise 0. */
+export function shareGroupRefusal(services: BrokerServices, groupId: string): number {
+  if (!servesShareGroups(services)) return errorCode.UNSUPPORTED_VERSION;
+  return groupId === '' || !isWritable(groupId) ? errorCode.INVALID_GROUP_ID : 0;
 }

@@ -9,6 +9,7 @@ import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Reader } from '../protocol/reader.ts';
+import type { ShareStateService } from '../protocol/share-state.ts';
 import type { Init } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
 import type { Authorizer } from '../security/authorizer.ts';
@@ -81,6 +82,8 @@ export interface BrokerServices {
     items: readonly MarkerItem[],
     answered: (codes: readonly number[] | undefined) => void,
   ): void;
+  /** The share coordinators, of this node and of others. */
+  readonly shareState: ShareStateService;
   /** Sends a request to another broker, in the newest version that both know. Null: there was no answer. */
   callBroker<Req, Res>(
     node: NodeId,

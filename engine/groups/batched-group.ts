@@ -79,6 +79,9 @@ export abstract class BatchedGroup {
     deleteBatchedGroup(context, this, done);
   }
 
+  /** Topics with these ids were deleted. The machine deletes the group's offsets in them. */
+  topicsDeleted(_context: GroupContext, _ids: ReadonlySet<string>): void {}
+
   write(record: GroupRecord): void {
     if (record.kind !== 'group' && record.kind !== 'offset') this.apply(record);
     this.records.push(record);

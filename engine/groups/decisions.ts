@@ -17,7 +17,9 @@ interface Decided {
 
 /** Runs a decision, at once or when the group's earlier records are written. */
 export function decide(context: GroupContext, served: BatchedGroup, decision: GroupDecision): void {
-  if (served.isLate || served.waiting.length >= groupLimits.waitingDecisions) {
+  // A decision may follow on work that outlasted its group.
+  const isGone = context.batched.get(served.group.id) !== served;
+  if (isGone || served.isLate || served.waiting.length >= groupLimits.waitingDecisions) {
     decision.refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
     return;
   }

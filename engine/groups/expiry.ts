@@ -81,6 +81,7 @@ function isLeftOver(group: ClassicGroup | RecordedGroup, offsetsLeft: number): b
 export function forgetTopics(context: GroupContext, topics: readonly DeletedTopic[]): void {
   const names = new Set(topics.map(({ name }) => name));
   const ids = new Set([zeroUuid, ...topics.map(({ id }) => id)]);
+  for (const served of context.batched.values()) served.topicsDeleted(context, ids);
   for (const groupId of context.offsets.groupsWith(names)) {
     const gone = context.offsets.written(groupId, names).filter(([, , { topicId }]) => ids.has(topicId));
     const records = offsetTombstones(groupId, gone);

@@ -1,7 +1,8 @@
 import type { GroupKind, KindName } from './group-kind.ts';
+import { shareKind } from './share/kind.ts';
 
 /** The kinds of groups beside classic groups and those of the consumer protocol. */
-export const groupKinds: readonly GroupKind[] = [];
+export const groupKinds: readonly GroupKind[] = [shareKind];
 
 export function kindNamed(name: KindName): GroupKind {
   return groupKinds.find(({ type }) => type === name)!;

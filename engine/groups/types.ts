@@ -10,6 +10,7 @@ import type { GroupTopics } from './consumer/group-topics.ts';
 import type { GroupRecord } from './group-records.ts';
 import type { OffsetStore } from './offset-store.ts';
 import type { Rebalances } from './rebalances.ts';
+import type { StateJob, StateJobDone } from './share/state-jobs.ts';
 
 /** The broker's settings that a machine uses. */
 export interface GroupConfig {
@@ -60,6 +61,7 @@ export interface GroupSettings {
 
 /** Work that would take too long on the machine's thread. The result comes back as a call. */
 export type GroupMessage =
+  | StateJob
   | {
       readonly kind: 'resolvePatterns';
       readonly groupId: string;
@@ -80,7 +82,7 @@ export interface AssignmentJob {
 export type GroupEffect = MachineEffect<GroupReplies[GroupApi], GroupRecord, GroupMessage>;
 
 /** The result of a message. No client waits for it. */
-export type GroupResult = PatternsResolved | TargetsFound;
+export type GroupResult = StateJobDone | PatternsResolved | TargetsFound;
 
 export interface TargetsFound {
   readonly api: 'targetsFound';
@@ -116,6 +118,7 @@ export interface AppendOutcome {
 export type GroupEvent =
   | 'completedRebalances'
   | 'consumerRebalances'
+  | 'shareRebalances'
   | 'committedOffsets'
   | 'expiredOffsets'
   | 'deletedOffsets';

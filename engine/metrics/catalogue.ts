@@ -66,6 +66,9 @@ kafka_server_group_coordinator_metrics_consumer_group_count | gauge | state | Gr
 kafka_server_group_coordinator_metrics_group_completed_rebalance_count | gauge | | Rebalances of classic groups completed since the node started.
 kafka_server_group_coordinator_metrics_consumer_group_rebalance_count | gauge | | Rebalances of groups of the consumer protocol begun since the node started.
 kafka_server_group_coordinator_metrics_offset_commit_count | gauge | | Offsets committed since the node started.
+kafka_server_group_coordinator_metrics_share_group_count | gauge | state | Share groups that this node coordinates: empty or stable.
+kafka_server_group_coordinator_metrics_share_group_rebalance_count | gauge | | Rebalances of share groups begun since the node started.
+kafka_server_share_coordinator_metrics_write_total | counter | | Records of share state that the share coordinators of this node have written.
 kafka_server_group_coordinator_metrics_offset_expiration_count | gauge | | Offsets that expired since the node started.
 kafka_server_group_coordinator_metrics_offset_deletion_count | gauge | | Offsets that administrators deleted since the node started.
 kafka_controller_kafkacontroller_activecontrollercount | gauge | | 1 on the node that is the active controller.

@@ -34,6 +34,8 @@ export const counterNames = [
   'completedRebalances',
   'consumerRebalances',
   'committedOffsets',
+  'shareRebalances',
+  'shareStateWrites',
   'expiredOffsets',
   'deletedOffsets',
 ] as const;
@@ -45,6 +47,8 @@ const groupGauges = [
   'completingGroups',
   'stableGroups',
   'deadGroups',
+  'emptyShareGroups',
+  'stableShareGroups',
   'emptyConsumerGroups',
   'assigningConsumerGroups',
   'reconcilingConsumerGroups',

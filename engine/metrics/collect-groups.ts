@@ -24,6 +24,7 @@ const byEvent: readonly (readonly [string, GroupEvent])[] = [
   ['group_completed_rebalance_count', 'completedRebalances'],
   ['consumer_group_rebalance_count', 'consumerRebalances'],
   ['offset_commit_count', 'committedOffsets'],
+  ['share_group_rebalance_count', 'shareRebalances'],
   ['offset_expiration_count', 'expiredOffsets'],
   ['offset_deletion_count', 'deletedOffsets'],
 ];
@@ -37,6 +38,11 @@ export function collectGroups(out: Exposition, source: MetricsSource): void {
   out.single(`${manager}numgroups`, sum(groups));
   out.begin('kafka_server_group_coordinator_metrics_group_count');
   out.sample(sum(groups), 'classic').sample(sum(consumers), 'consumer');
+  const [emptyShares, stableShares] = [sumGauge(source, 'emptyShareGroups'), sumGauge(source, 'stableShareGroups')];
+  out.sample(emptyShares + stableShares, 'share');
+  out.begin('kafka_server_group_coordinator_metrics_share_group_count');
+  out.sample(emptyShares, 'empty').sample(stableShares, 'stable');
+  out.single('kafka_server_share_coordinator_metrics_write_total', sumScalar(source, 'shareStateWrites'));
   out.begin('kafka_server_group_coordinator_metrics_consumer_group_count');
   for (const [state, count] of consumers) out.sample(count, state);
   for (const [name, count] of groups) out.single(`${manager}${name}`, count);

@@ -21,6 +21,7 @@ import type { OffsetFetchRequestGroup } from './generated/offset-fetch-request.j
 import type { OffsetFetchResponseGroup } from './generated/offset-fetch-response.js';
 import type { SyncGroupRequest } from './generated/sync-group-request.js';
 import type { SyncGroupResponse } from './generated/sync-group-response.js';
+import type { ShareGroupCall, ShareGroupReplies } from './share-group-calls.ts';
 import type { Init } from './types.ts';
 
 /** The client that calls, and the version of the API. */
@@ -43,6 +44,7 @@ export interface ConsumerHeartbeatCall {
 
 export type GroupCall =
   | ConsumerHeartbeatCall
+  | ShareGroupCall
   | { readonly api: 'joinGroup'; readonly request: JoinGroupRequest; readonly caller: GroupCaller }
   | { readonly api: 'syncGroup'; readonly request: SyncGroupRequest }
   | { readonly api: 'heartbeat'; readonly request: HeartbeatRequest }
@@ -72,7 +74,7 @@ export type GroupCall =
 export type GroupApi = GroupCall['api'];
 
 /** The answer to each call. */
-export interface GroupReplies {
+export interface GroupReplies extends ShareGroupReplies {
   readonly consumerHeartbeat: Init<ConsumerGroupHeartbeatResponse>;
   readonly joinGroup: Init<JoinGroupResponse>;
   readonly syncGroup: Init<SyncGroupResponse>;

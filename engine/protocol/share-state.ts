@@ -1,5 +1,8 @@
 /** The durable state of share partitions (KIP-932), as a shard reads and writes it. Offsets are numbers. */
 
+import { errorMessage } from './errors.ts';
+import { isUuid } from './uuid.ts';
+
 /** The topic whose partitions store the state of share partitions. */
 export const shareStateTopic = '__share_group_state';
 
@@ -62,4 +65,71 @@ export interface ShareStateClient {
   write(key: ShareKey, change: StateWrite, done: (outcome: StateOutcome) => void): void;
   delete(key: ShareKey, done: (outcome: StateOutcome) => void): void;
   summary(key: ShareKey, done: (summary: StateSummary) => void): void;
+}
+
+/** One operation on one share partition, as plain data, because it may go to another thread. */
+export type StateStep = { readonly key: ShareKey } & (
+  | { readonly op: 'initialize'; readonly stateEpoch: number; readonly startOffset: number }
+  | { readonly op: 'read'; readonly leaderEpoch: number }
+  | { readonly op: 'write'; readonly change: StateWrite }
+  | { readonly op: 'delete' }
+  | { readonly op: 'summary' }
+);
+
+/** The result of any step. Fields that its operation does not ask for are those of `stateResult`. */
+export type StateResult = StateRead & StateSummary;
+
+export interface ShareStateService extends ShareStateClient {
+  /** Has the coordinators of this node carry out steps, without retries: one result for each, in order. */
+  serve(steps: readonly StateStep[], done: (results: readonly StateResult[]) => void): void;
+}
+
+/** A result without state. */
+export function stateResult(code: number, message = code === 0 ? null : errorMessage(code)): StateResult {
+  return {
+    errorCode: code,
+    errorMessage: message,
+    stateEpoch: 0,
+    leaderEpoch: 0,
+    startOffset: 0,
+    deliveryCompleteCount: -1,
+    stateBatches: [],
+  };
+}
+
+/** The key in FindCoordinator. Its hash decides the partition of the state topic, as a group's id does. */
+export function shareKeyText({ groupId, topicId, partition }: ShareKey): string {
+  return `${groupId}:${topicId}:${partition}`;
+}
+
+/** Null if the text is no key. */
+export function parseShareKey(text: string): ShareKey | null {
+  const [, groupId = '', topicId = '', digits] = /^(.*):([^:]*):([+-]?\d{1,10})$/s.exec(text) ?? [];
+  const partition = Number(digits);
+  return groupId.trim() !== '' && isUuid(topicId) && partition === (partition | 0)
+    ? { groupId, topicId, partition }
+    : null;
+}
+
+/** A batch as messages and records have it. */
+export interface WireBatch extends Pick<StateBatch, 'deliveryState' | 'deliveryCount'> {
+  readonly firstOffset: bigint;
+  readonly lastOffset: bigint;
+}
+
+/** No log reaches offsets beyond the safe integers, so all of them mean the same. */
+export function offsetOf(offset: bigint): number {
+  return Math.min(Math.max(Number(offset), -Number.MAX_SAFE_INTEGER), Number.MAX_SAFE_INTEGER - 1);
+}
+
+export function batchesFromWire(batches: readonly WireBatch[]): StateBatch[] {
+  return batches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => {
+    return { firstOffset: offsetOf(firstOffset), lastOffset: offsetOf(lastOffset), deliveryState, deliveryCount };
+  });
+}
+
+export function batchesToWire(batches: readonly StateBatch[]): WireBatch[] {
+  return batches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => {
+    return { firstOffset: BigInt(firstOffset), lastOffset: BigInt(lastOffset), deliveryState, deliveryCount };
+  });
 }

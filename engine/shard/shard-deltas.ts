@@ -11,6 +11,7 @@ import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
+import type { ShardShareState } from './share-state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
 
 /** The parts of a shard that follow the committed image. */
@@ -23,6 +24,7 @@ export interface FollowingParts {
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
+  readonly shareState: ShardShareState;
   readonly resourceConfigs: ResourceConfigTable;
   readonly credentials: CredentialTable;
   readonly access: ShardAccess;
@@ -103,12 +105,13 @@ function configChanged({ upkeep, cleaner }: FollowingParts): void {
   cleaner.configChanged();
 }
 
-function* applyRows({ replicas, groups, groupTopics, transactions }: FollowingParts, delta: ShardDelta) {
+function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: FollowingParts, delta: ShardDelta) {
   groupTopics.changed(delta.imageOffset, delta.hasNewTopics);
   const { machines } = transactions;
   for (const removed of delta.remove) {
     groups.drop(removed.row);
     machines.drop(removed.row);
+    shareState.machines.drop(removed.row);
     replicas.remove(removed);
     yield;
   }
@@ -117,6 +120,7 @@ function* applyRows({ replicas, groups, groupTopics, transactions }: FollowingPa
     // A machine of an earlier leadership must not write in this one, so it goes before the next event.
     groups.lead(row);
     machines.lead(row);
+    shareState.machines.lead(row);
     yield;
   }
   for (const row of delta.altered) {
@@ -126,9 +130,11 @@ function* applyRows({ replicas, groups, groupTopics, transactions }: FollowingPa
   for (const row of delta.follow) {
     groups.drop(row);
     machines.drop(row);
+    shareState.machines.drop(row);
     replicas.update(row);
     yield;
   }
   transactions.leadersChanged();
   if (delta.removedTopics.length > 0) groups.topicsDeleted(delta.removedTopics);
+  if (delta.removedTopics.length > 0) shareState.machines.topicsDeleted(delta.removedTopics);
 }

@@ -44,6 +44,7 @@ export interface ServiceParts {
   readonly resourceConfigs: ResourceConfigTable;
   readonly access: ShardAccess;
   readonly calls: BrokerCalls | undefined;
+  readonly shareState: BrokerServices['shareState'];
   readonly credentials: CredentialTable;
   cluster(): ClusterView;
   /** The ids of the log directories, by index; undefined if one is not known. */
@@ -108,6 +109,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
       const question: MarkerQuestion = { kind: 'markers', items };
       questions.ask(owner, question, (codes) => answered(codes as readonly number[] | undefined));
     },
+    shareState: parts.shareState,
     callBroker: (node, codecs, request, answered) => {
       if (parts.calls === undefined) answered(null);
       else parts.calls.call(node, codecs, request, answered);

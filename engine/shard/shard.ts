@@ -51,11 +51,13 @@ import { HeapBudget, ShardIngress } from './shard-ingress.ts';
 import { shardServices } from './shard-services.ts';
 import type { LoopTimes, ShardEnvironment, ShardStart } from './shard-start.ts';
 import { countStats, type ShardStats } from './shard-stats.ts';
+import type { ShareStateQuestion } from './share-state/local-coordinators.ts';
+import { ShardShareState } from './share-state/shard-share-state.ts';
 import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
 import { ShardTransactions } from './transactions/shard-transactions.ts';
 
 /** What other threads ask this one. */
-type Question = PartitionQuestion | GroupQuestion | TransactionQuestion | MarkerQuestion;
+type Question = PartitionQuestion | GroupQuestion | TransactionQuestion | MarkerQuestion | ShareStateQuestion;
 
 /** One shard: connections, partitions, and its end of the rings, in the rhythm of its turns. */
 export class Shard {
@@ -80,6 +82,7 @@ export class Shard {
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
+  readonly shareState: ShardShareState;
   private readonly questions: Questions;
   private readonly forwarder: Forwarder;
   private readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
@@ -122,6 +125,7 @@ export class Shard {
     this.groupTopics = new ShardTopics(this.metadata, () => this.cluster);
     this.groups = this.createGroups();
     this.transactions = this.createTransactions();
+    this.shareState = this.createShareState();
     this.deltas = new ShardDeltas(this, this.slices);
     const { memory } = start;
     const heapLimit = this.config.number('queued.max.request.bytes');
@@ -249,6 +253,7 @@ export class Shard {
       this.slices.run(this.upkeep.recover());
       this.groups.logsFound();
       this.transactions.machines.logsFound();
+      this.shareState.machines.logsFound();
     });
   }
 
@@ -260,6 +265,7 @@ export class Shard {
     this.connections.closeAll();
     this.groups.close();
     this.transactions.close();
+    this.shareState.close();
     this.replication.fetchers?.close();
     const unrecovered = [...this.upkeep.unrecoveredDirectories];
     this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
@@ -349,6 +355,17 @@ export class Shard {
       ...{ environment, topics, authorizer: access.authorizer },
       configsOf: (groupId) => this.resourceConfigs.ofType(configResourceType.group).get(groupId),
       count: (event, times) => this.metrics.add(event, times),
+      shareState: () => this.shareState.client,
+    });
+  }
+
+  private createShareState(): ShardShareState {
+    const { start, environment, metrics } = this;
+    return new ShardShareState({
+      ...{ machines: this.machinesOptions(), start, environment, metrics, logIn: this.replication.logIn },
+      questions: () => this.questions,
+      forwarder: () => this.forwarder,
+      cluster: () => this.cluster,
     });
   }
 
@@ -408,6 +425,7 @@ export class Shard {
       resourceConfigs,
       access,
       calls: this.transactions.calls,
+      shareState: this.shareState.client,
       credentials,
       cluster: () => this.cluster,
       directoryIds: () => this.replicas.choice.ids,
@@ -458,6 +476,7 @@ export class Shard {
 
   private answer(question: Question, answer: (answer: unknown) => void): (() => void) | undefined {
     if (question.kind === 'groups') return this.groups.ask(question, answer);
+    if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);
     if (question.kind === 'transactions' || question.kind === 'markers') {
       return this.transactions.answer(question, answer);
     }

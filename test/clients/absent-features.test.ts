@@ -1,4 +1,4 @@
-/** Requests for features that Millrace does not have get the answers of an Apache Kafka that has them switched off. */
+/** Requests for features that Millrace does not have, or has switched off, get the answers of an Apache Kafka that has them switched off. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
@@ -8,7 +8,7 @@ import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { absentRequests } from '../support/samples/absent-requests.ts';
 
-/** Transactions and quotas cannot be switched off, and for share groups' state Apache Kafka has a retriable error. */
+/** Transactions, quotas and the share coordinator cannot be switched off. */
 const answeredOtherwise = /Txn|Transactions$|ShareGroupState|AlterClientQuotas|AlterUserScram/;
 
 test('absent features are answered as by Apache Kafka without them', async (t) => {
@@ -20,6 +20,14 @@ test('absent features are answered as by Apache Kafka without them', async (t) =
     startApacheKafka({ moreFormatFlags: off }),
   ]);
   t.after(() => theirs.stop());
+  const admin = await TestConnection.connect(ours.port);
+  t.after(() => admin.close());
+  const featureUpdates = ['share.version', 'streams.version'].map((feature) => ({
+    feature,
+    maxVersionLevel: 0,
+    upgradeType: 2,
+  }));
+  await admin.call(apiKey.UpdateFeatures, 1, { timeoutMs: 60_000, featureUpdates });
   for (const [name, request] of Object.entries(absentRequests)) {
     if (answeredOtherwise.test(name)) continue;
     const { key, minVersion, maxVersion } = apiRow(apiKey[name as keyof typeof apiKey])!;

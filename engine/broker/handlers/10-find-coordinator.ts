@@ -3,21 +3,24 @@ import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { FindCoordinatorRequest } from '../../protocol/generated/find-coordinator-request.js';
 import type { Coordinator, FindCoordinatorResponse } from '../../protocol/generated/find-coordinator-response.js';
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
+import { parseShareKey, shareKeyText, shareStateTopic } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
+import { coordinatorTopics, warnOfNoTopic } from '../coordinator-topics.ts';
 import { offsetsTopic } from '../group-questions.ts';
 import type { Request } from '../request.ts';
-import type { BrokerServices, InternalTopic } from '../services.ts';
+import type { BrokerServices } from '../services.ts';
 import { endpointOf } from '../topic-descriptions.ts';
 import { transactionTopic } from '../transaction-questions.ts';
 
 /**
- * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups and transactions
- * are created when a coordinator is first looked for, and the answer waits for that.
- *
- * Left out: share groups. Their keys get INVALID_REQUEST.
+ * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups, transactions
+ * and share partitions are created when a coordinator is first looked for, and the answer waits for that.
  */
 const keyType = { group: 0, transaction: 1, share: 2 } as const;
+const topicNames = [offsetsTopic, transactionTopic, shareStateTopic];
+const topicOfType = [coordinatorTopics.group, coordinatorTopics.transaction, coordinatorTopics.share];
 const severalSince = 4;
+const sharesSince = 6;
 const nobody = { nodeId: -1, host: '', port: -1 } as const;
 
 export function handleFindCoordinator(
@@ -27,24 +30,16 @@ export function handleFindCoordinator(
   respond: (response: Init<FindCoordinatorResponse>) => void,
 ): void {
   const answer = (): void => respond(answerOf(request, context, services));
-  const topic = topicOf(request.keyType, services);
-  const isThere = topic === null || services.topics.findByNameString(topic.name) >= 0;
-  const asks = context.version < severalSince || request.coordinatorKeys.length > 0;
-  if (isThere || !asks) {
+  const { keyType: type, coordinatorKeys } = request;
+  const keys = context.version >= severalSince ? coordinatorKeys : [request.key];
+  const isThere = services.topics.findByNameString(topicNames[type] ?? '') >= 0;
+  if (isThere || !keys.some((key) => isValid(key, type, context.version))) {
     answer();
     return;
   }
+  const topic = topicOfType[type]!(services.config());
   services.createInternalTopic(topic, context, (code) => {
-    if (code !== 0) {
-      const brokers = services.cluster().brokers.filter(({ fenced }) => !fenced).length;
-      const fields = {
-        client: context.identity.host,
-        reason: errorMessage(code),
-        [`${topic.keys}.replication.factor`]: topic.replicationFactor,
-        brokers,
-      };
-      services.logger.warn(fields, `${topic.subject} have no coordinator: the topic ${topic.name} cannot be created`);
-    }
+    if (code !== 0) warnOfNoTopic(services.logger, topic, code, services.cluster(), context.identity.host);
     try {
       answer();
     } catch (error) {
@@ -53,35 +48,10 @@ export function handleFindCoordinator(
   });
 }
 
-interface CoordinatorTopic extends InternalTopic {
-  /** The beginning of the configuration keys for the topic. */
-  readonly keys: string;
-  readonly subject: string;
-}
-
-/** The topic that stores what is coordinated; null for what is not coordinated here. */
-function topicOf(type: number, services: BrokerServices): CoordinatorTopic | null {
-  const { values } = services.config();
-  if (type !== keyType.group && type !== keyType.transaction) return null;
-  const isOfGroups = type === keyType.group;
-  const keys = isOfGroups ? 'offsets.topic' : 'transaction.state.log';
-  const segmentBytes = { name: 'segment.bytes', value: String(values.number(`${keys}.segment.bytes`)) };
-  return {
-    keys,
-    subject: isOfGroups ? 'groups' : 'transactions',
-    name: isOfGroups ? offsetsTopic : transactionTopic,
-    numPartitions: values.number(`${keys}.num.partitions`),
-    replicationFactor: values.number(`${keys}.replication.factor`),
-    configs: isOfGroups
-      ? [{ name: 'cleanup.policy', value: 'compact' }, segmentBytes, { name: 'compression.type', value: 'producer' }]
-      : [
-          { name: 'unclean.leader.election.enable', value: 'false' },
-          { name: 'compression.type', value: 'uncompressed' },
-          { name: 'cleanup.policy', value: 'compact' },
-          { name: 'min.insync.replicas', value: String(values.number('transaction.state.log.min.isr')) },
-          segmentBytes,
-        ],
-  };
+/** Share partitions have coordinators from version 6 on. */
+function isValid(key: string, type: number, version: number): boolean {
+  if (type === keyType.share) return version >= sharesSince && parseShareKey(key) !== null;
+  return type === keyType.group || type === keyType.transaction;
 }
 
 function answerOf(
@@ -102,14 +72,16 @@ function answerOf(
 }
 
 function coordinatorOf(key: string, type: number, context: Request, services: BrokerServices): Init<Coordinator> {
-  if (type !== keyType.group && type !== keyType.transaction) {
+  if (!isValid(key, type, context.version)) {
     const code = errorCode.INVALID_REQUEST;
     return { key, ...nobody, errorCode: code, errorMessage: type === keyType.share ? '' : errorMessage(code) };
   }
   const { topics, partitions } = services;
-  const topicRow = topics.findByNameString(type === keyType.group ? offsetsTopic : transactionTopic);
+  const topicRow = topics.findByNameString(topicNames[type]!);
+  // The number in a share partition's key may have a sign or leading zeros.
+  const hashed = type === keyType.share ? shareKeyText(parseShareKey(key)!) : key;
   const count = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
-  const row = count === 0 ? -1 : topics.partitionRow(topicRow, partitionOfGroup(key, count));
+  const row = count === 0 ? -1 : topics.partitionRow(topicRow, partitionOfGroup(hashed, count));
   return reachedAt(key, row < 0 ? -1 : partitions.leader(row), context, services);
 }
 

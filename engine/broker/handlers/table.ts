@@ -88,6 +88,7 @@ import { handleDescribeTopicPartitions } from './75-describe-topic-partitions.ts
 import { absentBrokerApis } from './absent-features.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
+import { shareGroupApis } from './share-group-rows.ts';
 import { withDirectories } from './with-directories.ts';
 
 const readGroup = needs('Read', 'Group');
@@ -330,6 +331,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   { key: apiKey.AddRaftVoter, authorise: 'atController', handler: toController },
   { key: apiKey.RemoveRaftVoter, authorise: 'atController', handler: toController },
+  ...shareGroupApis,
   ...absentBrokerApis,
 ];
 

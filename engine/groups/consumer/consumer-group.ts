@@ -213,7 +213,7 @@ function metadataOf(member: ConsumerMember) {
   return { instanceId, rackId, clientId, clientHost, topics, pattern, rebalanceTimeoutMs, assignor, classic };
 }
 
-function targetBytes(target: AssignedPartitions | undefined): number {
+export function targetBytes(target: AssignedPartitions | undefined): number {
   let bytes = target === undefined ? 0 : objectBytes;
   for (const partitions of target?.values() ?? []) bytes += objectBytes + partitionBytes * partitions.length;
   return bytes;

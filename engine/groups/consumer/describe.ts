@@ -56,7 +56,7 @@ function describeMember(group: ConsumerGroup, member: ConsumerMember, topics: Gr
 }
 
 /** Deleted topics are left out. */
-function named(
+export function named(
   listed: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
   topics: GroupTopics,
 ): Init<TopicPartitions>[] {

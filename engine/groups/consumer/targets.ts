@@ -38,10 +38,15 @@ export function preferredAssignor({ consumerConfig }: GroupContext, { id, assign
 function areTargetsDue({ consumerConfig, now }: GroupContext, { group, assigning }: ServedGroup): boolean {
   const { assignmentIntervalMs } = consumerConfig(group.id);
   if (group.epoch <= group.assignmentEpoch || assigning !== null) return false;
-  const isFirst = group.assignedAtMs === 0 || assignmentIntervalMs === 0;
+  return mayAssign(group.assignedAtMs, assignmentIntervalMs, now.wallMs);
+}
+
+/** Whether the interval since a group's last assignment has passed. */
+export function mayAssign(assignedAtMs: number, intervalMs: number, wallMs: number): boolean {
+  const isFirst = assignedAtMs === 0 || intervalMs === 0;
   // The clock of the coordinator before may have been ahead, by hours even.
-  const isAhead = now.wallMs < group.assignedAtMs;
-  return isFirst || isAhead || now.wallMs >= group.assignedAtMs + assignmentIntervalMs;
+  const isAhead = wallMs < assignedAtMs;
+  return isFirst || isAhead || wallMs >= assignedAtMs + intervalMs;
 }
 
 /**

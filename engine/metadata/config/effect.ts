@@ -20,13 +20,10 @@ export function hasEffect(name: string): boolean {
 }
 
 /**
- * Keys without effect that the log does not name. The first belong to features that this release does not have, and
- * every file for a single node sets them. OAUTHBEARER needs the handlers in Apache Kafka; their work is built in. The type
- * of a store is seen from its content.
+ * Keys without effect that the log does not name. OAUTHBEARER needs the handlers in Apache Kafka; their work is built
+ * in. The type of a store is seen from its content.
  */
 export const unnamedKeys: ReadonlySet<string> = new Set([
-  'share.coordinator.state.topic.min.isr',
-  'share.coordinator.state.topic.replication.factor',
   'sasl.login.callback.handler.class',
   'sasl.server.callback.handler.class',
   'ssl.keystore.type',

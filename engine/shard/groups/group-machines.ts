@@ -6,6 +6,7 @@ import { GroupMachine } from '../../groups/machine.ts';
 import type { GroupConfig, GroupEvent, GroupMessage, GroupResult } from '../../groups/types.ts';
 import type { GroupGauge } from '../../metrics/cell-layout.ts';
 import type { GroupApi, GroupCall, GroupReplies } from '../../protocol/group-calls.ts';
+import type { ShareStateClient } from '../../protocol/share-state.ts';
 import { randomUuid as randomKafkaUuid } from '../../protocol/uuid.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 import type { ShardConfig } from '../shard-config.ts';
@@ -14,6 +15,7 @@ import { TopicMachines, type TopicMachinesOptions } from '../topic-machines/topi
 import { consumerGroupConfig } from './consumer-group-config.ts';
 import { type GroupWorkEnvironment, groupWork } from './group-work.ts';
 import type { ShardTopics } from './shard-topics.ts';
+import { doStateJob } from './state-work.ts';
 
 /** Consumer groups and their offsets, in the partitions of `__consumer_offsets`. */
 export type GroupMachines = TopicMachines<
@@ -31,6 +33,7 @@ export interface GroupMachinesOptions extends TopicMachinesOptions {
   readonly configsOf: (groupId: string) => ReadonlyMap<string, string> | undefined;
   /** Counts recorded events, for metrics. */
   readonly count: (event: GroupEvent, times: number) => void;
+  readonly shareState: () => ShareStateClient;
   readonly authorizer?: Authorizer | undefined;
 }
 
@@ -60,7 +63,8 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
       codec: () => config.number('offsets.topic.compression.codec') as CompressionCodec,
       loadBufferBytes: () => config.number('offsets.load.buffer.size'),
       send: (message, source) => {
-        work(message).then((result) => source.call(result));
+        if (message.kind === 'shareState') doStateJob(options.shareState(), message, logger, source.call);
+        else work(message).then((result) => source.call(result));
       },
       sizeOf: ({ groups, batched }) => groups.size + batched.size,
     },
@@ -80,6 +84,8 @@ export function countGroups(machines: GroupMachines): Record<GroupGauge, number>
     assigningConsumerGroups: 0,
     reconcilingConsumerGroups: 0,
     stableConsumerGroups: 0,
+    emptyShareGroups: 0,
+    stableShareGroups: 0,
     groupOffsets: 0,
   };
   for (const { usage, offsets } of machines.loaded()) {
@@ -92,6 +98,8 @@ export function countGroups(machines: GroupMachines): Record<GroupGauge, number>
     held.assigningConsumerGroups += usage.consumers.Assigning;
     held.reconcilingConsumerGroups += usage.consumers.Reconciling;
     held.stableConsumerGroups += usage.consumers.Stable;
+    held.emptyShareGroups += usage.share.Empty ?? 0;
+    held.stableShareGroups += usage.share.Stable ?? 0;
     held.groupOffsets += offsets.size;
   }
   return held;

@@ -11,7 +11,7 @@ import { Append, type AppendSink } from '../../replica/append.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { Watch } from '../../replica/watches.ts';
-import type { MachineAnswer, MachineKind, MessageSource } from './machine-kind.ts';
+import type { MachineAnswer, MachineKind, PartitionSource } from './machine-kind.ts';
 
 export interface MachinePartitionOptions<
   Call,
@@ -39,6 +39,8 @@ const longestSleepMs = 24 * 60 * 60 * 1000;
 
 /** A batch with one committed offset fits. */
 const batchBytes = 256;
+/** The waiter of calls that get no answer. */
+const nobody = 0;
 const batchMemory = new BlockMemory();
 
 const losses: ReadonlySet<number> = new Set([
@@ -70,7 +72,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private compressing: Promise<void> = Promise.resolve();
   private wakesAtMs = Number.POSITIVE_INFINITY;
 
-  private readonly source: MessageSource<Call>;
+  private readonly source: PartitionSource<Call>;
 
   constructor(machine: Machine, options: MachinePartitionOptions<Call, Reply, Rec, Message, Machine>) {
     this.machine = machine;
@@ -78,8 +80,9 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     this.source = {
       leaderEpoch: options.leaderEpoch,
       isOver: () => this.isOver,
+      prune: (offset) => this.prune(offset),
       call: (call) => {
-        if (!this.isOver) this.call(call, () => {});
+        if (!this.isOver) this.take((now) => this.machine.call(call, nobody, now));
       },
     };
   }
@@ -137,6 +140,8 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     if (this.isOver) return;
     if (this.isLoaded) this.take((now) => this.machine.unload(now));
     this.isOver = true;
+    // Some calls may wait for the results of messages.
+    this.refuseWaiters();
     this.timer?.cancel();
     this.tailWatch?.end();
   }
@@ -164,9 +169,22 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     } catch (error) {
       this.options.lost(this, error);
       // The machine may have forgotten some of these calls.
-      for (const answer of this.waiters.values()) answer({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
-      this.waiters.clear();
+      this.refuseWaiters();
     }
+  }
+
+  private refuseWaiters(): void {
+    const waiters = [...this.waiters.values()];
+    this.waiters.clear();
+    for (const answer of waiters) answer({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
+  }
+
+  /** Followers move their starts when they fetch, so nothing waits for them. */
+  private prune(offset: number): void {
+    const { replicas, row, topicGeneration, leaderEpoch } = this.options;
+    const partition = replicas.find(row, topicGeneration);
+    if (typeof partition === 'number' || !partition.hasLog || partition.readError(leaderEpoch) !== 0) return;
+    if (partition.mayDeleteRecords) partition.deleteRecordsBefore(offset, 0, () => {});
   }
 
   /** An append may end at once and cause more effects. */

@@ -23,6 +23,7 @@ import {
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { compression } from '../../../native-bindings/compression.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { noShareState } from '../../support/worlds/no-share-state.ts';
 import { partitionState } from '../../support/worlds/partition-state.ts';
 import { dataTopic } from '../workload/records.ts';
 import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
@@ -132,6 +133,7 @@ export class CourseNode {
       environment: { random },
       topics: this.#columns.groupTopics,
       configsOf: () => undefined,
+      shareState: () => noShareState,
       count: () => {},
     });
     const call = callBroker(this.life);

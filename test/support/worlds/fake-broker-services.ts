@@ -31,6 +31,7 @@ import { Quotas } from '../../../engine/security/quotas.ts';
 import { testAuthentication } from '../clients/test-authentication.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { MemoryLogger } from './memory-logger.ts';
+import { noShareState } from './no-share-state.ts';
 import { partitionState } from './partition-state.ts';
 import { SteppedClock } from './stepped-clock.ts';
 
@@ -274,6 +275,7 @@ export class FakeBroker {
       askTransactions: (owner, question, answered) => answered(options.transactions?.(owner, question)),
       writeMarkers: (_owner, items, answered) => answered(items.map(() => 0)),
       callBroker: (_node, _codecs, _request, answered) => answered(null),
+      shareState: noShareState,
       patterns: noPatterns,
       sharedMs: () => clock.monotonicMs(),
     } satisfies Partial<BrokerServices>;

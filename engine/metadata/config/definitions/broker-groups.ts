@@ -23,27 +23,27 @@ group.initial.rebalance.delay.ms | INT | 3000 | | medium | read-only | How long 
 group.max.session.timeout.ms | INT | 1800000 | | medium | read-only | Largest session timeout that a classic member may ask for.
 group.max.size | INT | 2147483647 | [1,...] | medium | read-only | How many members a classic group may have.
 group.min.session.timeout.ms | INT | 6000 | | medium | read-only | Smallest session timeout that a classic member may ask for.
-group.share.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide, no effect | Least time between two computations of a share group's assignment.
+group.share.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of a share group's assignment.
 group.share.assignors | LIST | simple | non-empty list | medium | read-only, no effect | The assignor of share groups.
 group.share.delivery.count.limit | INT | 5 | [2,...,10] | medium | read-only, no effect | How often a record may be handed to members of a share group before it is given up.
-group.share.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only, no effect | Heartbeat interval that members of a share group are told.
-group.share.max.assignment.interval.ms | INT | 15000 | [0,...] | medium | read-only, no effect | Largest assignment interval that a share group may be configured with.
+group.share.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Heartbeat interval that members of a share group are told.
+group.share.max.assignment.interval.ms | INT | 15000 | [0,...] | medium | read-only | Largest assignment interval that a share group may be configured with.
 group.share.max.delivery.count.limit | INT | 10 | [5,...,25] | medium | read-only, no effect | Largest delivery count limit that a share group may be configured with.
-group.share.max.heartbeat.interval.ms | INT | 15000 | [1,...] | medium | read-only, no effect | Largest heartbeat interval that a share group may be configured with.
+group.share.max.heartbeat.interval.ms | INT | 15000 | [1,...] | medium | read-only | Largest heartbeat interval that a share group may be configured with.
 group.share.max.partition.max.record.locks | INT | 4000 | [2000,...,10000] | medium | read-only, no effect | Largest number of locked records a partition that a share group may be configured with.
 group.share.max.record.lock.duration.ms | INT | 60000 | [30000,...,3600000] | medium | read-only, no effect | Longest record lock that a share group may be configured with.
-group.share.max.session.timeout.ms | INT | 60000 | [1,...] | medium | read-only, no effect | Largest session timeout that a share group may be configured with.
+group.share.max.session.timeout.ms | INT | 60000 | [1,...] | medium | read-only | Largest session timeout that a share group may be configured with.
 group.share.max.share.sessions | INT | 2000 | [1,...] | medium | read-only, no effect | How many share sessions this broker keeps.
-group.share.max.size | INT | 200 | [1,...,1000] | medium | read-only, no effect | How many members a share group may have.
-group.share.min.assignment.interval.ms | INT | 0 | [0,...] | medium | read-only, no effect | Smallest assignment interval that a share group may be configured with.
+group.share.max.size | INT | 200 | [1,...,1000] | medium | read-only | How many members a share group may have.
+group.share.min.assignment.interval.ms | INT | 0 | [0,...] | medium | read-only | Smallest assignment interval that a share group may be configured with.
 group.share.min.delivery.count.limit | INT | 2 | [2,...,5] | medium | read-only, no effect | Smallest delivery count limit that a share group may be configured with.
-group.share.min.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only, no effect | Smallest heartbeat interval that a share group may be configured with.
+group.share.min.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Smallest heartbeat interval that a share group may be configured with.
 group.share.min.partition.max.record.locks | INT | 100 | [100,...,2000] | medium | read-only, no effect | Smallest number of locked records a partition that a share group may be configured with.
 group.share.min.record.lock.duration.ms | INT | 15000 | [1000,...,30000] | medium | read-only, no effect | Shortest record lock that a share group may be configured with.
-group.share.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only, no effect | Smallest session timeout that a share group may be configured with.
+group.share.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | Smallest session timeout that a share group may be configured with.
 group.share.partition.max.record.locks | INT | 2000 | [100,...,10000] | medium | read-only, no effect | How many records of one partition a share group may hold unacknowledged.
 group.share.record.lock.duration.ms | INT | 30000 | [1000,...,3600000] | medium | read-only, no effect | How long a record handed to a member of a share group is kept from the others.
-group.share.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only, no effect | A member of a share group that sent no heartbeat for this long is put out of the group.
+group.share.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | A member of a share group that sent no heartbeat for this long is put out of the group.
 group.streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide, no effect | Least time between two computations of a streams group's assignment.
 group.streams.assignors | LIST | sticky | non-empty list | medium | read-only, no effect | The assignors of streams groups; a group that names none gets the first.
 group.streams.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only, no effect | Heartbeat interval that members of a streams group are told.
@@ -71,14 +71,14 @@ offsets.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | Repl
 offsets.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only | Segment size of the offsets topic; small segments load and compact faster.
 share.coordinator.append.linger.ms | INT | -1 | [-1,...] | medium | read-only, no effect | How long the share state machine gathers records before it writes them; -1 adapts, 0 writes at once.
 share.coordinator.cached.buffer.max.bytes | INT | 1048588 | [524288,...] | medium | cluster-wide, no effect | Largest append buffer that a share state machine keeps for reuse.
-share.coordinator.load.buffer.size | INT | 5242880 | [1,...] | high | read-only, no effect | How many bytes at a time are read from the share state topic when one of its partitions is loaded.
-share.coordinator.snapshot.update.records.per.snapshot | INT | 500 | [0,...,500] | medium | read-only, no effect | How many updates of a share partition's state are written between two full snapshots of it.
-share.coordinator.state.topic.compression.codec | INT | 0 | | high | read-only, no effect | Codec of the batches in the share state topic, by number.
-share.coordinator.state.topic.min.isr | SHORT | 2 | [1,...] | high | read-only, no effect | min.insync.replicas of the share state topic.
-share.coordinator.state.topic.num.partitions | INT | 50 | [1,...] | high | read-only, no effect | Partitions of the share state topic. It must not change once the topic exists.
-share.coordinator.state.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only, no effect | Replicas of the share state topic.
-share.coordinator.state.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only, no effect | Segment size of the share state topic.
+share.coordinator.load.buffer.size | INT | 5242880 | [1,...] | high | read-only | How many bytes at a time are read from the share state topic when one of its partitions is loaded.
+share.coordinator.snapshot.update.records.per.snapshot | INT | 500 | [0,...,500] | medium | read-only | How many updates of a share partition's state are written between two full snapshots of it.
+share.coordinator.state.topic.compression.codec | INT | 0 | | high | read-only | Codec of the batches in the share state topic, by number.
+share.coordinator.state.topic.min.isr | SHORT | 2 | [1,...] | high | read-only | min.insync.replicas of the share state topic.
+share.coordinator.state.topic.num.partitions | INT | 50 | [1,...] | high | read-only | Partitions of the share state topic. It must not change once the topic exists.
+share.coordinator.state.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | Replicas of the share state topic.
+share.coordinator.state.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only | Segment size of the share state topic.
 share.coordinator.threads | INT | 1 | [1,...] | medium | read-only, no effect | Threads of the share coordinator in Apache Kafka. Here it runs on the shards.
-share.coordinator.write.timeout.ms | INT | 5000 | [1,...] | high | read-only, no effect | How long a write of share state waits for its replicas.
+share.coordinator.write.timeout.ms | INT | 5000 | [1,...] | high | read-only | How long a write of share state waits for its replicas.
 telemetry.max.bytes | INT | 1048576 | [1,...] | low | read-only, no effect | Largest set of metrics, inflated, that a client may push.
 `;

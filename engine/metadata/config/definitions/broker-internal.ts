@@ -9,7 +9,7 @@ group.consumer.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wid
 group.consumer.regex.refresh.interval.ms | INT | 600000 | [10000,...] | medium | read-only | Longest time between two evaluations of a subscription by regular expression.
 group.share.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether assignments of share groups are computed on a thread of their own.
 group.share.dlq.manager.class.name | STRING | org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager | | medium | read-only, no effect | Java class that writes to dead-letter topics in Apache Kafka.
-group.share.initialize.retry.interval.ms | INT | 30000 | [1,...] | low | read-only, no effect | Pause before the initialisation of share state is tried again.
+group.share.initialize.retry.interval.ms | INT | 30000 | [1,...] | low | read-only | Pause before the initialisation of share state is tried again.
 group.share.persister.class.name | STRING | org.apache.kafka.server.share.persister.DefaultStatePersister | | medium | read-only, no effect | Java class that keeps share state in Apache Kafka.
 group.streams.acceptable.recovery.lag | LONG | 10000 | [0,...] | medium | read-only, no effect | By how many records a streams task may lag and still count as caught up.
 group.streams.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether assignments of streams groups are computed on a thread of their own.
@@ -27,8 +27,8 @@ remote.log.manager.task.retry.backoff.max.ms | LONG | 30000 | [1,...] | low | re
 remote.log.manager.task.retry.backoff.ms | LONG | 500 | [1,...] | low | read-only, no effect | First such pause.
 remote.log.manager.task.retry.jitter | DOUBLE | 0.2 | [0,...,0.5] | low | read-only, no effect | Share of chance in such pauses.
 server.max.startup.time.ms | LONG | 9223372036854775807 | [0,...] | medium | read-only, no effect | How long a start may take before it is given up.
-share.coordinator.cold.partition.snapshot.interval.ms | INT | 300000 | [1,...] | low | read-only, no effect | After how long without a change the state of a share partition is written once more in full.
-share.coordinator.state.topic.prune.interval.ms | INT | 300000 | [1,...] | low | read-only, no effect | How often records of the share state topic that are no longer needed are deleted.
+share.coordinator.cold.partition.snapshot.interval.ms | INT | 300000 | [1,...] | low | read-only | After how long without a change the state of a share partition is written once more in full.
+share.coordinator.state.topic.prune.interval.ms | INT | 300000 | [1,...] | low | read-only | How often records of the share state topic that are no longer needed are deleted.
 unclean.leader.election.interval.ms | LONG | 300000 | [1,...] | medium | read-only | How often the controller looks for partitions that only an unclean election can give a leader.
 unstable.api.versions.enable | BOOLEAN | false | | high | read-only, no effect | Whether versions of requests that are still in the making are spoken.
 unstable.feature.versions.enable | BOOLEAN | false | | high | read-only, no effect | Whether feature levels that are still in the making may be used.

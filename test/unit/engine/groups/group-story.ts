@@ -147,6 +147,7 @@ export class GroupStory {
       this.jobs.push(message);
       return;
     }
+    if (message.kind !== 'resolvePatterns') throw new Error(`a story has no work of the kind ${message.kind}`);
     const found = topicsOfPatterns(message.patterns, this.topics);
     this.machine.call({ api: 'patternsResolved', groupId, version: this.topics.version, found }, -1, this.now);
   }

@@ -80,7 +80,32 @@ test('the coordinator is the leader of the partition, if it can be reached', asy
   }
 });
 
-test('share groups have no coordinator, and make no topic', async () => {
+test('a share partition has the leader of its partition, in a topic with no more replicas than the offsets have', async () => {
+  const key = 'a:b:AAAAAAAAAAAAAAAAAAAAAg:3';
+  for (const [properties, replicas, inSync] of [
+    [{ 'offsets.topic.replication.factor': '1' }, 1, '1'],
+    [{ 'offsets.topic.replication.factor': '5' }, 3, '2'],
+    [{ 'offsets.topic.replication.factor': '1', 'share.coordinator.state.topic.replication.factor': '3' }, 3, '2'],
+  ] as const) {
+    const broker = new FakeBroker({ properties });
+    broker.onCreateInternal = ({ name, numPartitions }) => {
+      broker.addTopic(name, { partitions: numPartitions, isInternal: true });
+      return 0;
+    };
+    const old = await find(broker, 5, { keyType: 2, coordinatorKeys: [key] });
+    assert.equal(old.coordinators[0]!.errorCode, errorCode.INVALID_REQUEST);
+    const { coordinators } = await find(broker, 6, { keyType: 2, coordinatorKeys: [key, ':AAAAAAAAAAAAAAAAAAAAAg:3'] });
+    assert.deepEqual(
+      coordinators.map(({ nodeId }) => nodeId),
+      [1, -1],
+    );
+    const { name, replicationFactor, configs } = broker.internalTopics[0]!;
+    assert.deepEqual([name, replicationFactor], ['__share_group_state', replicas]);
+    assert.equal(configs.find((config) => config.name === 'min.insync.replicas')?.value, inSync);
+  }
+});
+
+test('a malformed key of a share partition, or an unknown type of key, makes no topic', async () => {
   const broker = new FakeBroker();
   for (const keyType of [2, 9]) {
     const { coordinators } = await find(broker, 6, { keyType, coordinatorKeys: ['x'] });

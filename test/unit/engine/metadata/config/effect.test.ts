@@ -57,12 +57,8 @@ const behindOthers = new Set([
   ...[...groupKeys.values()].filter(({ hasEffect }) => hasEffect).map(({ name }) => groupSynonym(name)!),
 ]);
 
-/** In the source these texts are a setting that is only written, and the name of a function. */
-const otherUses = new Set([
-  'preallocate',
-  'share.coordinator.state.topic.min.isr',
-  'share.coordinator.state.topic.replication.factor',
-]);
+/** In the source this text is the name of a function. */
+const otherUses = new Set(['preallocate']);
 
 const tables: Readonly<Record<string, ConfigKeys>> = {
   node: nodeKeys,

@@ -1,0 +1,43 @@
+import { errorCode } from '../../protocol/errors.ts';
+import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-group-heartbeat-request.js';
+import type { ShareGroupHeartbeatResponse } from '../../protocol/generated/share-group-heartbeat-response.js';
+import type { Init } from '../../protocol/types.ts';
+import { isWritable } from '../../protocol/utf8.ts';
+import { callGroup } from '../ask-groups.ts';
+import { servesShareGroups } from '../group-protocols.ts';
+import type { Request } from '../request.ts';
+import type { BrokerServices } from '../services.ts';
+
+/** As long as a uuid in Java's form. */
+const longestMemberId = 36;
+
+/** ShareGroupHeartbeat, version 1: the only request by which members of a share group (KIP-932) join, get partitions and leave. */
+export function handleShareGroupHeartbeat(
+  request: ShareGroupHeartbeatRequest,
+  context: Request,
+  services: BrokerServices,
+  respond: (response: Init<ShareGroupHeartbeatResponse>) => void,
+): void {
+  const { version, identity } = context;
+  const caller = { clientId: context.clientId ?? '', clientHost: `/${identity.host}`, version };
+  const fault = faultOf(request, caller.clientId);
+  if (!servesShareGroups(services)) respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
+  else if (fault !== null) respond({ errorCode: errorCode.INVALID_REQUEST, errorMessage: fault });
+  else {
+    const call = { api: 'shareHeartbeat', request, caller } as const;
+    callGroup(services, context, request.groupId, call, (code, reply) => respond(reply ?? { errorCode: code }));
+  }
+}
+
+function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string | null {
+  const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;
+  if (memberId === '' || memberId.length > longestMemberId) return 'Invalid member id in the request.';
+  if (memberId.trim() === '') return "MemberId can't be empty.";
+  if (groupId.trim() === '') return "GroupId can't be empty.";
+  if (rackId?.trim() === '') return "RackId can't be empty.";
+  if (memberEpoch < -1) return 'MemberEpoch is invalid.';
+  const names = subscribedTopicNames ?? [];
+  if (memberEpoch === 0 && names.length === 0) return 'SubscribedTopicNames must be set in first request.';
+  // Invalid UTF-8 grows when it is decoded, and may then no longer fit a record or an answer.
+  return [groupId, rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A text is too long.';
+}

@@ -1,0 +1,61 @@
+import { apiKey } from '../../protocol/generated/api-rows.js';
+import { checkedBy, needs } from '../../security/checks/authorisation.ts';
+import { checkConsumerGroupDescribe, checkConsumerGroupHeartbeat } from '../../security/checks/consumer-groups.ts';
+import {
+  checkAlterShareOffsets,
+  checkDeleteShareOffsets,
+  checkDescribeShareOffsets,
+  checkShareState,
+} from '../../security/checks/share-groups.ts';
+import { type Api, decoded } from '../api.ts';
+import type { BrokerServices } from '../services.ts';
+import { handleShareGroupHeartbeat } from './76-share-group-heartbeat.ts';
+import { handleShareGroupDescribe } from './77-share-group-describe.ts';
+import {
+  handleDeleteState,
+  handleInitializeState,
+  handleReadState,
+  handleReadStateSummary,
+  handleWriteState,
+} from './83-87-share-group-state.ts';
+import { handleDescribeShareGroupOffsets } from './90-describe-share-group-offsets.ts';
+import { handleAlterShareGroupOffsets } from './91-alter-share-group-offsets.ts';
+import { handleDeleteShareGroupOffsets } from './92-delete-share-group-offsets.ts';
+
+const ofBrokers = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
+const describing = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
+
+/** The rows of table.ts for the coordinators of share groups. */
+export const shareGroupApis: readonly Api<BrokerServices>[] = [
+  {
+    key: apiKey.ShareGroupHeartbeat,
+    authorise: checkedBy(checkConsumerGroupHeartbeat, needs('Read', 'Group'), needs('Describe', 'Topic')),
+    handler: decoded(handleShareGroupHeartbeat),
+  },
+  {
+    key: apiKey.ShareGroupDescribe,
+    authorise: checkedBy(checkConsumerGroupDescribe, ...describing),
+    handler: decoded(handleShareGroupDescribe),
+  },
+  { key: apiKey.InitializeShareGroupState, authorise: ofBrokers, handler: decoded(handleInitializeState) },
+  { key: apiKey.ReadShareGroupState, authorise: ofBrokers, handler: decoded(handleReadState) },
+  // The writes of different groups share a connection, and need not wait for each other's commits.
+  { key: apiKey.WriteShareGroupState, authorise: ofBrokers, handler: decoded(handleWriteState, { overlaps: true }) },
+  { key: apiKey.DeleteShareGroupState, authorise: ofBrokers, handler: decoded(handleDeleteState) },
+  { key: apiKey.ReadShareGroupStateSummary, authorise: ofBrokers, handler: decoded(handleReadStateSummary) },
+  {
+    key: apiKey.DescribeShareGroupOffsets,
+    authorise: checkedBy(checkDescribeShareOffsets, ...describing),
+    handler: decoded(handleDescribeShareGroupOffsets),
+  },
+  {
+    key: apiKey.AlterShareGroupOffsets,
+    authorise: checkedBy(checkAlterShareOffsets, needs('Read', 'Group'), needs('Read', 'Topic')),
+    handler: decoded(handleAlterShareGroupOffsets),
+  },
+  {
+    key: apiKey.DeleteShareGroupOffsets,
+    authorise: checkedBy(checkDeleteShareOffsets, needs('Delete', 'Group'), needs('Read', 'Topic')),
+    handler: decoded(handleDeleteShareGroupOffsets),
+  },
+];

@@ -1,0 +1,105 @@
+import type { AssignedPartitions } from '../consumer/assign/types.ts';
+
+/** As `group.share.assignors` and ShareGroupDescribe name it. */
+export const assignorName = 'simple';
+
+export interface Sharer {
+  readonly memberId: string;
+  /** Topic ids. */
+  readonly subscribed: readonly string[];
+  /** The target until now. */
+  readonly assignment: AssignedPartitions;
+}
+
+/** A member while its new target is made. */
+interface Taker {
+  readonly before: AssignedPartitions;
+  readonly target: Map<string, number[]>;
+}
+
+/** A partition, with the members that get it. */
+interface Place {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly takers: Set<Taker>;
+}
+
+/**
+ * Every partition gets the same number of members: the smallest that leaves no member without one. The loads of members
+ * differ by one at most, and members keep what they have where that fits. If all have the same topics, these are spread
+ * together, otherwise each by itself. `assignable`: the partitions that have state. Returns the targets by member id.
+ */
+export function assignShares(
+  members: readonly Sharer[],
+  assignable: AssignedPartitions,
+): ReadonlyMap<string, AssignedPartitions> {
+  const takers = members.map(({ assignment }): Taker => ({ before: assignment, target: new Map() }));
+  const byTopic = new Map<string, Taker[]>();
+  for (const [index, { subscribed }] of members.entries()) {
+    for (const topicId of subscribed) {
+      if (!byTopic.has(topicId)) byTopic.set(topicId, []);
+      byTopic.get(topicId)!.push(takers[index]!);
+    }
+  }
+  if (byTopic.values().every(({ length }) => length === takers.length)) spread(takers, [...byTopic.keys()], assignable);
+  else for (const [topicId, subscribers] of byTopic) spread(subscribers, [topicId], assignable);
+  return new Map(members.map(({ memberId }, index) => [memberId, takers[index]!.target]));
+}
+
+function spread(takers: readonly Taker[], topicIds: readonly string[], assignable: AssignedPartitions): void {
+  const byTopic = new Map(topicIds.map((topicId) => [topicId, placesOf(topicId, assignable)]));
+  const places = [...byTopic.values().flatMap((some) => some.values())];
+  if (places.length === 0) return;
+  const sharing = Math.ceil(takers.length / places.length);
+  const least = Math.floor((sharing * places.length) / takers.length);
+  /** How many members still get one partition more than `least`. */
+  let more = (sharing * places.length) % takers.length;
+  const loads = new Map(takers.map((taker) => [taker, 0]));
+  const give = (place: Place, taker: Taker): void => {
+    place.takers.add(taker);
+    if (loads.get(taker) === least) more -= 1;
+    loads.set(taker, loads.get(taker)! + 1);
+  };
+  // No member keeps its extra partition before all have kept their fair share.
+  for (const most of [least, least + 1]) {
+    for (const taker of takers) {
+      for (const place of heldPlaces(taker, byTopic)) {
+        if (loads.get(taker) === most || (loads.get(taker) === least && more === 0)) break;
+        if (place.takers.size < sharing && !place.takers.has(taker)) give(place, taker);
+      }
+    }
+  }
+  // Where partitions are shared, `least` is 1, so a member below it has no partition that it could get twice.
+  const vacancies = places.flatMap((place) => new Array<Place>(sharing - place.takers.size).fill(place));
+  let next = 0;
+  for (let needy = takers; needy.length > 0; ) {
+    needy = needy.filter((taker) => loads.get(taker)! < least);
+    for (const taker of needy) give(vacancies[next++]!, taker);
+  }
+  const light = new Set(takers.filter((taker) => loads.get(taker) === least));
+  for (const place of vacancies.slice(next)) {
+    const taker = light.values().find((each) => !place.takers.has(each))!;
+    light.delete(taker);
+    give(place, taker);
+  }
+  for (const { topicId, partition, takers: all } of places) {
+    for (const { target } of all) {
+      if (!target.has(topicId)) target.set(topicId, []);
+      target.get(topicId)!.push(partition);
+    }
+  }
+}
+
+function placesOf(topicId: string, assignable: AssignedPartitions): Map<number, Place> {
+  return new Map(assignable.get(topicId)?.map((partition) => [partition, { topicId, partition, takers: new Set() }]));
+}
+
+/** The places that a member had until now. Looks at the fewer of its topics and those that are spread. */
+function* heldPlaces({ before }: Taker, byTopic: ReadonlyMap<string, ReadonlyMap<number, Place>>): Iterable<Place> {
+  for (const topicId of (before.size < byTopic.size ? before : byTopic).keys()) {
+    for (const partition of before.get(topicId) ?? []) {
+      const place = byTopic.get(topicId)?.get(partition);
+      if (place !== undefined) yield place;
+    }
+  }
+}

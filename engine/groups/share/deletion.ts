@@ -1,0 +1,96 @@
+import { errorCode } from '../../protocol/errors.ts';
+import { decide } from '../decisions.ts';
+import { deleteBatchedGroup } from '../deletion.ts';
+import type { GroupContext } from '../types.ts';
+import type { ServedShareGroup } from './served-share-group.ts';
+import { changeStates } from './state-jobs.ts';
+import {
+  allPartitions,
+  noStatePartitions,
+  type StatePartitions,
+  type TopicSet,
+  withoutTopics,
+  withPartitions,
+} from './state-partitions.ts';
+
+function topicIdsOf({ initializing, initialized, deleting }: StatePartitions): Set<string> {
+  return new Set([...initialized.keys(), ...initializing.keys(), ...deleting.keys()]);
+}
+
+/**
+ * Records that the state in these topics is deleted. Returns all of their partitions: a request that failed may still
+ * have given one state. Topics that no longer exist are left out, because the share coordinators forget them.
+ */
+export function writeDeleting(
+  { topics }: GroupContext,
+  served: ServedShareGroup,
+  ids: ReadonlySet<string>,
+): TopicSet[] {
+  const doomed = [...ids].flatMap((topicId) => {
+    const topic = topics.find(topics.nameOf(topicId) ?? '');
+    return topic === null ? [] : [{ topicId, topicName: topic.name, partitions: allPartitions(topic.partitions) }];
+  });
+  const left = without(served.group.head.partitions, ids);
+  served.record('partitions', { ...left, deleting: withPartitions(left.deleting, doomed) });
+  return doomed;
+}
+
+function without(
+  { initializing, initialized, deleting }: StatePartitions,
+  ids: Pick<ReadonlySet<string>, 'has'>,
+): StatePartitions {
+  return {
+    initializing: withoutTopics(initializing, ids),
+    initialized: withoutTopics(initialized, ids),
+    deleting: withoutTopics(deleting, ids),
+  };
+}
+
+/** Deletes the state of a group without members, and then the group. */
+export function deleteShareGroup(context: GroupContext, served: ServedShareGroup, done: (code: number) => void): void {
+  const { group } = served;
+  const deleteGroup = (): void => {
+    const { initializing, initialized } = group.head.partitions;
+    // A member may have come and gone meanwhile, and left state behind.
+    if (initializing.size + initialized.size > 0) deleteShareGroup(context, served, done);
+    else deleteBatchedGroup(context, served, done);
+  };
+  decide(context, served, {
+    run: () => {
+      if (group.members.size > 0) {
+        done(errorCode.NON_EMPTY_GROUP);
+        return null;
+      }
+      const { partitions } = group.head;
+      const doomed = partitions === noStatePartitions ? [] : writeDeleting(context, served, topicIdsOf(partitions));
+      return () =>
+        changeStates(context, group.id, doomed, null, (failures) => {
+          const [failure] = failures.values().flatMap((ofTopic) => ofTopic.values());
+          if (failure === undefined) deleteGroup();
+          else done(failure.errorCode);
+        });
+    },
+    refuse: done,
+  });
+}
+
+/** Topics were deleted. If that cannot be recorded, the next coordinator of the group does it. */
+export function forgetTopics(
+  context: GroupContext,
+  served: ServedShareGroup,
+  ids: Pick<ReadonlySet<string>, 'has'>,
+): void {
+  const { group } = served;
+  const isConcerned = (): boolean =>
+    topicIdsOf(group.head.partitions)
+      .values()
+      .some((id) => ids.has(id));
+  if (!isConcerned()) return;
+  decide(context, served, {
+    run: () => {
+      if (isConcerned()) served.record('partitions', without(group.head.partitions, ids));
+      return () => {};
+    },
+    refuse: (code) => context.logger.warn({ code, group: group.id }, 'a share group could not forget deleted topics'),
+  });
+}

@@ -1,0 +1,169 @@
+import { groupLimits } from '../../base/limits.ts';
+import type { Waiter } from '../../base/topic-machine.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-group-heartbeat-request.js';
+import type { ShareGroupReplies, ShareHeartbeatCall } from '../../protocol/share-group-calls.ts';
+import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
+import { isSameAssignment } from '../consumer/partition-sets.ts';
+import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { decide } from '../decisions.ts';
+import { groupOfType, missingGroup, ofOtherType, serveGroup } from '../lookup.ts';
+import type { Cause } from '../rebalances.ts';
+import type { GroupContext } from '../types.ts';
+import { dueForState, initializeSubscribed, lackingState } from './initialization.ts';
+import { keepSession, removeMember, updateEpoch } from './membership.ts';
+import { listOf } from './records.ts';
+import { ServedShareGroup } from './served-share-group.ts';
+import { heartbeatIntervalMs } from './settings.ts';
+import { newShareMember, type ShareMember } from './share-group.ts';
+import { hasUnassigned, reconcile, updateTargets } from './targets.ts';
+
+type Reply = ShareGroupReplies['shareHeartbeat'];
+
+/** A member that waits for its first partitions asks again after this time, instead of a whole heartbeat interval. */
+const waitingIntervalMs = 500;
+
+/** ShareGroupHeartbeat: a member joins, stays and gets its partitions, or leaves. */
+export function shareHeartbeat(context: GroupContext, call: ShareHeartbeatCall, waiter: Waiter): void {
+  const { groupId, memberId, memberEpoch } = call.request;
+  const answer = (reply: Reply): null => {
+    context.answer(waiter, 'shareHeartbeat', reply);
+    return null;
+  };
+  const served =
+    memberEpoch === leavingEpoch
+      ? (groupOfType<ServedShareGroup>(context, 'share', groupId) ?? missingGroup(context, 'share', groupId))
+      : serveShareGroup(context, groupId, memberEpoch === 0);
+  if (isRefusal(served)) {
+    answer(served);
+    return;
+  }
+  decide(context, served, {
+    run: () => {
+      const refused = memberRefusal(context, served, call.request);
+      if (refused !== null) return answer(refused);
+      const member = served.group.members.get(memberId) ?? newShareMember(memberId);
+      const { reply, committed } = (memberEpoch === leavingEpoch ? leave : beat)(context, served, member, call);
+      return () => {
+        committed();
+        answer(reply);
+      };
+    },
+    refuse: (code) => answer({ errorCode: code }),
+  });
+}
+
+/** A share group replaces no group of another kind, not even an empty one. */
+export function serveShareGroup(
+  context: GroupContext,
+  groupId: string,
+  mayCreate: boolean,
+): ServedShareGroup | Refusal {
+  if (context.groups.has(groupId)) return ofOtherType('share', groupId);
+  return serveGroup(context, 'share', groupId, mayCreate, () => new ServedShareGroup(groupId, context.usage));
+}
+
+function memberRefusal(
+  { settings, usage }: GroupContext,
+  { group }: ServedShareGroup,
+  { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
+): Refusal | null {
+  const member = group.members.get(memberId);
+  if (member !== undefined) return memberEpoch <= 0 ? null : epochRefusal(member, memberEpoch);
+  const maxSize = settings(group.id).broker.number('group.share.max.size');
+  if (memberEpoch !== leavingEpoch && group.members.size >= maxSize) {
+    const reason = `The share group has reached its maximum capacity of ${maxSize} members.`;
+    return refusal(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+  }
+  if (memberEpoch !== 0)
+    return refusal(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
+  if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
+  return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+}
+
+/** A member that lost its last answer still has the epoch before. */
+function epochRefusal({ epoch, previousEpoch }: ShareMember, told: number): Refusal | null {
+  if (told === epoch || (told < epoch && told === previousEpoch)) return null;
+  const how = `member epoch (${told}) than the one known by the group coordinator (${epoch})`;
+  const fault =
+    told > epoch
+      ? `greater ${how}`
+      : `smaller ${how}, and it does not match the previous member epoch (${previousEpoch})`;
+  const reason = `The share group member has a ${fault}. The member must abandon all its partitions and rejoin.`;
+  return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+}
+
+interface Decided {
+  readonly reply: Reply;
+  committed(): void;
+}
+
+function leave(context: GroupContext, served: ServedShareGroup, member: ShareMember): Decided {
+  const name = nameOf(member);
+  const committed = removeMember(context, served, member.id, { reason: `${name} left`, left: [name] });
+  return { reply: { memberId: member.id, memberEpoch: leavingEpoch }, committed };
+}
+
+function beat(context: GroupContext, served: ServedShareGroup, member: ShareMember, call: ShareHeartbeatCall): Decided {
+  const { group } = served;
+  const change = writeMetadata(served, member, call);
+  const isSettled = change === null && served.settled === group.head && served.topicsVersion === context.topics.version;
+  const { isNew, isWaiting, committed } = isSettled ? nothingNew : advance(context, served, change);
+  const next = reconcile(context, served, member.id, isNew);
+  keepSession(context, served, member.id);
+  const isTold =
+    call.request.subscribedTopicNames !== null ||
+    (next !== member && !isSameAssignment(member.assigned, next.assigned));
+  const intervalMs = heartbeatIntervalMs(context.settings(group.id));
+  const reply = {
+    memberId: member.id,
+    memberEpoch: next.epoch,
+    heartbeatIntervalMs: isWaiting && next.assigned.size === 0 ? Math.min(intervalMs, waitingIntervalMs) : intervalMs,
+    ...(isTold ? { assignment: { topicPartitions: listOf(next.assigned) } } : {}),
+  };
+  return { reply, committed };
+}
+
+/** Records the fields of the request; those that it leaves out stay. Returns a cause if the member's topics are new. */
+function writeMetadata(
+  served: ServedShareGroup,
+  member: ShareMember,
+  { request, caller }: ShareHeartbeatCall,
+): Cause | null {
+  const { clientId, clientHost } = caller;
+  const rackId = request.rackId ?? member.rackId;
+  const topics =
+    request.subscribedTopicNames === null ? member.topics : [...new Set(request.subscribedTopicNames)].sort();
+  const isSame = isSameList(topics, member.topics);
+  if (isSame && rackId === member.rackId && clientId === member.clientId && clientHost === member.clientHost)
+    return null;
+  const isKnown = served.group.members.has(member.id);
+  served.record('member', { rackId, clientId, clientHost, topics }, member.id);
+  const name = nameOf({ id: member.id, clientId });
+  if (isSame) return null;
+  return isKnown ? { reason: `${name} changed its subscription` } : { reason: `${name} joined`, joined: [name] };
+}
+
+/** `isNew`: the group has begun an epoch. `isWaiting`: partitions are about to be assigned. */
+const nothingNew = { isNew: false, isWaiting: false, committed: () => {} };
+
+/** Takes the group a step further: a new epoch, new targets, and state for partitions that have none. */
+function advance(context: GroupContext, served: ServedShareGroup, change: Cause | null): typeof nothingNew {
+  const { group } = served;
+  const isOpen = (): boolean => group.head.epoch > group.head.assignmentEpoch;
+  const lacking = lackingState(context, served);
+  const { due, isRetry } = dueForState(context, served, lacking);
+  let cause = change;
+  if (isRetry) cause ??= { reason: 'the state of its partitions is initialised again' };
+  if (cause === null && !isOpen() && hasUnassigned(group, context.topics))
+    cause = { reason: 'new partitions are ready' };
+  const isNew = updateEpoch(context, served, cause);
+  updateTargets(context, served);
+  const committed = due.length === 0 ? nothingNew.committed : initializeSubscribed(context, served, due);
+  served.settled = lacking.length === 0 && !isOpen() ? group.head : null;
+  return {
+    isNew,
+    isWaiting: lacking.length > 0 || (isOpen() && group.head.partitions.initialized.size > 0),
+    committed,
+  };
+}

@@ -1,0 +1,106 @@
+import { decide } from '../decisions.ts';
+import type { GroupContext } from '../types.ts';
+import type { ServedShareGroup } from './served-share-group.ts';
+import { changeStates, type StartOf, type StateFailures } from './state-jobs.ts';
+import { allPartitions, type TopicSet, withoutPartitions, withoutTopics, withPartitions } from './state-partitions.ts';
+
+/** The subscribed partitions that have no state yet. */
+export function lackingState({ topics }: GroupContext, { group }: ServedShareGroup): TopicSet[] {
+  const { initialized } = group.head.partitions;
+  const subscribed = new Map<string, TopicSet>();
+  for (const topicName of group.topics.keys()) {
+    const topic = topics.find(topicName);
+    if (topic === null || initialized.get(topic.topicId)?.partitions.length === topic.partitions) continue;
+    subscribed.set(topic.topicId, { topicId: topic.topicId, topicName, partitions: allPartitions(topic.partitions) });
+  }
+  return [...withoutPartitions(subscribed, initialized.values()).values()];
+}
+
+/**
+ * Those of `lacking` that are to be initialised now. `isRetry`: some were asked for before, without success or by an
+ * earlier coordinator. That request may still arrive, so the new one needs a higher epoch.
+ */
+export function dueForState(
+  { now }: GroupContext,
+  { group, initializations, retriesFromMs }: ServedShareGroup,
+  lacking: readonly TopicSet[],
+): { readonly due: readonly TopicSet[]; readonly isRetry: boolean } {
+  const { initializing } = group.head.partitions;
+  if (initializations === 0 && now.monotonicMs >= retriesFromMs) {
+    return { due: lacking, isRetry: lacking.some(({ topicId }) => initializing.has(topicId)) };
+  }
+  const due = withoutPartitions(new Map(lacking.map((topic) => [topic.topicId, topic])), initializing.values());
+  return { due: [...due.values()], isRetry: false };
+}
+
+/**
+ * For partitions that members subscribe to. A partition that was added to a topic of the group is read from its first
+ * record; in a new topic, `share.auto.offset.reset` decides. Returns what to do when the records are committed.
+ */
+export function initializeSubscribed(
+  context: GroupContext,
+  served: ServedShareGroup,
+  due: readonly TopicSet[],
+): () => void {
+  const { initialized } = served.group.head.partitions;
+  return initialize(context, served, due, ({ topicId }) => (initialized.has(topicId) ? 0 : -1));
+}
+
+/**
+ * Records that partitions get new state in the group's epoch, and returns what asks for it when that is committed.
+ * `done` gets the failures, and an error code if the result could not be recorded.
+ */
+export function initialize(
+  context: GroupContext,
+  served: ServedShareGroup,
+  topics: readonly TopicSet[],
+  startOffsetOf: (key: Parameters<StartOf>[0]) => number,
+  done?: (failures: StateFailures, code: number) => void,
+): () => void {
+  const { id, head } = served.group;
+  const initializing = withPartitions(head.partitions.initializing, topics);
+  served.record('partitions', {
+    ...head.partitions,
+    initializing,
+    deleting: withoutTopics(head.partitions.deleting, initializing),
+  });
+  served.retriesFromMs =
+    context.now.monotonicMs + context.settings(id).broker.number('group.share.initialize.retry.interval.ms');
+  return () => {
+    served.initializations += 1;
+    const startOf: StartOf = (key) => ({ stateEpoch: head.epoch, startOffset: startOffsetOf(key) });
+    changeStates(context, id, topics, startOf, (failures) => {
+      const end = (code: number): void => {
+        served.initializations -= 1;
+        done?.(failures, code);
+      };
+      decide(context, served, {
+        run: () => {
+          writeResult(served, topics, failures, done === undefined);
+          return () => end(0);
+        },
+        refuse: end,
+      });
+    });
+  };
+}
+
+/** Partitions whose deletion has begun meanwhile do not count. With `triesAgain`, failed ones stay recorded as asked for. */
+function writeResult(
+  served: ServedShareGroup,
+  topics: readonly TopicSet[],
+  failures: StateFailures,
+  triesAgain: boolean,
+): void {
+  const { partitions: before } = served.group.head;
+  const ready = topics.flatMap((topic) => {
+    const wanted = new Set(before.initializing.get(topic.topicId)?.partitions);
+    const failed = failures.get(topic.topicId);
+    const partitions = topic.partitions.filter((partition) => wanted.has(partition) && failed?.has(partition) !== true);
+    return partitions.length === 0 ? [] : [{ ...topic, partitions }];
+  });
+  const ended = triesAgain ? ready : topics;
+  if (!ended.some(({ topicId }) => before.initializing.has(topicId))) return;
+  const initializing = withoutPartitions(before.initializing, ended);
+  served.record('partitions', { ...before, initializing, initialized: withPartitions(before.initialized, ready) });
+}

@@ -1,0 +1,66 @@
+import { errorCode } from '../../protocol/errors.ts';
+import { BatchedGroup } from '../batched-group.ts';
+import type { GroupUsage } from '../classic-group.ts';
+import type { GroupContext } from '../types.ts';
+import { deleteShareGroup, forgetTopics } from './deletion.ts';
+import { keepSession } from './membership.ts';
+import type { ShareRecord } from './records.ts';
+import { ShareGroup, type ShareHead } from './share-group.ts';
+
+/** A share group, with all state that is not recorded. */
+export class ServedShareGroup extends BatchedGroup {
+  readonly type = 'share';
+  readonly group: ShareGroup;
+  override readonly hasOffsets = false;
+  /** With this head, and the topics of `topicsVersion`, every subscribed partition had state and a member. */
+  settled: ShareHead | null = null;
+  /** How many requests to initialise state are under way. */
+  initializations = 0;
+  /** Monotonic: from then on, partitions that are still recorded as being initialised are tried again. */
+  retriesFromMs = 0;
+
+  constructor(id: string, usage: GroupUsage) {
+    super();
+    this.group = new ShareGroup(id, usage);
+  }
+
+  /** Writes a record of this group. `of`: the member's id. */
+  record<Part extends ShareRecord['part']>(
+    part: Part,
+    value: Extract<ShareRecord, { part: Part }>['value'],
+    of = '',
+  ): void {
+    this.write({ kind: 'share', part, groupId: this.group.id, of, value });
+  }
+
+  apply(record: ShareRecord): void {
+    this.group.apply(record);
+  }
+
+  beginSessions(context: GroupContext): void {
+    for (const id of this.group.members.keys()) keepSession(context, this, id);
+    forgetTopics(context, this, { has: (topicId) => context.topics.nameOf(topicId) === null });
+  }
+
+  override topicsDeleted(context: GroupContext, ids: ReadonlySet<string>): void {
+    forgetTopics(context, this, ids);
+  }
+
+  override delete(context: GroupContext, done: (code: number) => void): void {
+    deleteShareGroup(context, this, done);
+  }
+
+  /** Only a group without members is deleted. */
+  writeDeletion(): void {
+    for (const part of ['targetEpoch', 'partitions', 'groupEpoch'] as const) this.record(part, null);
+  }
+
+  commitRefusal(): number {
+    return errorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  /** Clients are told that there are no offsets. */
+  fetchRefusal(): number {
+    return 0;
+  }
+}

@@ -1,0 +1,48 @@
+import type { ShareKey, StateOutcome } from '../../protocol/share-state.ts';
+import type { GroupContext } from '../types.ts';
+import type { TopicSet } from './state-partitions.ts';
+
+/** Work for the share coordinators. The result comes back as `StateJobDone`. */
+export interface StateJob {
+  readonly kind: 'shareState';
+  readonly groupId: string;
+  /** Without `start`, the state is deleted. */
+  readonly steps: readonly {
+    readonly key: ShareKey;
+    readonly start?: { readonly stateEpoch: number; readonly startOffset: number };
+  }[];
+  /** What the group does with the result. */
+  finish(failures: StateFailures): void;
+}
+
+export interface StateJobDone {
+  readonly api: 'shareStateDone';
+  readonly job: StateJob;
+  readonly failures: StateFailures;
+}
+
+/** By topic id and partition. */
+export type StateFailures = ReadonlyMap<string, ReadonlyMap<number, StateOutcome>>;
+
+export type StartOf = (key: ShareKey) => NonNullable<StateJob['steps'][number]['start']>;
+
+/** Has the state of partitions initialised, or deleted if there is no `startOf`. */
+export function changeStates(
+  context: GroupContext,
+  groupId: string,
+  topics: readonly TopicSet[],
+  startOf: StartOf | null,
+  finish: (failures: StateFailures) => void,
+): void {
+  const keys = topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((partition) => ({ groupId, topicId, partition })),
+  );
+  const steps = keys.map((key) => (startOf === null ? { key } : { key, start: startOf(key) }));
+  if (steps.length === 0) finish(new Map());
+  else context.send({ kind: 'shareState', groupId, steps, finish });
+}
+
+/** The first failure in a topic. */
+export function failureOf(failures: StateFailures, topicId: string): StateOutcome | undefined {
+  return failures.get(topicId)?.values().next().value;
+}

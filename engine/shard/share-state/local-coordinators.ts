@@ -1,0 +1,82 @@
+import type { NodeId, ThreadIndex } from '../../base/brands.ts';
+import { shardOf } from '../../metadata/columns/placement.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { partitionOfGroup } from '../../protocol/group-partition.ts';
+import {
+  type ShareKey,
+  type StateResult,
+  type StateStep,
+  shareKeyText,
+  shareStateTopic,
+  stateResult,
+} from '../../protocol/share-state.ts';
+import type { MachineAnswer } from '../topic-machines/machine-kind.ts';
+import type { MachineQuestion } from '../topic-machines/topic-machines.ts';
+
+export interface ShareStateQuestion extends MachineQuestion<readonly StateStep[]> {
+  readonly kind: 'shareState';
+}
+
+export interface LocalCoordinatorsOptions {
+  readonly nodeId: NodeId;
+  readonly shards: number;
+  readonly metadata: SharedMetadata;
+  ask(owner: ThreadIndex, question: ShareStateQuestion, answered: (answer: unknown) => void): void;
+}
+
+/** The steps of one question, and their results, must fit a message between threads. */
+const stepsPerQuestion = 100;
+
+/** Finds the share coordinator of a key, and asks those of this node. */
+export class LocalCoordinators {
+  private readonly options: LocalCoordinatorsOptions;
+
+  constructor(options: LocalCoordinatorsOptions) {
+    this.options = options;
+  }
+
+  /** Null while the state topic does not exist; negative while the key's partition has no leader. */
+  coordinatorOf(key: ShareKey): NodeId | null {
+    const { topics, partitions } = this.options.metadata;
+    const topicRow = topics.findByNameString(shareStateTopic);
+    return topicRow < 0 ? null : partitions.leader(topics.partitionRow(topicRow, this.partitionOf(key, topicRow)));
+  }
+
+  /** One result for each step, in order. `done` may be called at once. */
+  serve(steps: readonly StateStep[], done: (results: readonly StateResult[]) => void): void {
+    const { metadata, shards, nodeId, ask } = this.options;
+    const { topics, partitions } = metadata;
+    const results = new Array<StateResult>(steps.length).fill(elsewhere);
+    const topicRow = topics.findByNameString(shareStateTopic);
+    const byPartition = Map.groupBy(topicRow < 0 ? [] : steps.keys(), (i) => this.partitionOf(steps[i]!.key, topicRow));
+    let left = 1;
+    const one = (): void => {
+      left -= 1;
+      if (left === 0) done(results);
+    };
+    for (const [partition, indexes] of byPartition) {
+      const row = topics.partitionRow(topicRow, partition);
+      if (partitions.leader(row) !== nodeId) continue;
+      const owner = shardOf(topics.nameHashOf(topicRow), partition, shards);
+      const topicGeneration = topics.generationOf(topicRow);
+      for (let from = 0; from < indexes.length; from += stepsPerQuestion) {
+        const some = indexes.slice(from, from + stepsPerQuestion);
+        left += 1;
+        ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (given) => {
+          const answer = given as MachineAnswer<readonly StateResult[]> | undefined;
+          const code = answer?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE;
+          for (const [place, i] of some.entries()) results[i] = answer?.reply?.[place] ?? stateResult(code);
+          one();
+        });
+      }
+    }
+    one();
+  }
+
+  private partitionOf(key: ShareKey, topicRow: number): number {
+    return partitionOfGroup(shareKeyText(key), this.options.metadata.topics.partitionCountOf(topicRow));
+  }
+}
+
+const elsewhere = stateResult(errorCode.NOT_COORDINATOR);

@@ -1,0 +1,124 @@
+import type { CompressionCodec } from '../../base/codec.ts';
+import { coordinatorTopics, warnOfNoTopic } from '../../broker/coordinator-topics.ts';
+import { type Prune, ShareStateMachine } from '../../groups/share-state/machine.ts';
+import { decodeStateRecord, encodeStateRecord, type StateRecord } from '../../groups/share-state/records.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import { type StateResult, type StateStep, shareStateTopic } from '../../protocol/share-state.ts';
+import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import { BrokerCalls } from '../broker-calls.ts';
+import type { Forwarder } from '../controller/forwarder.ts';
+import { createInternalTopic } from '../controller/topic-creation.ts';
+import type { Questions } from '../partitions/questions.ts';
+import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import { TopicMachines, type TopicMachinesOptions } from '../topic-machines/topic-machines.ts';
+import { LocalCoordinators } from './local-coordinators.ts';
+import { askBroker } from './remote-coordinators.ts';
+import { StateClient } from './state-client.ts';
+
+export interface ShardShareStateOptions {
+  readonly machines: TopicMachinesOptions;
+  readonly start: ShardStart;
+  readonly environment: ShardEnvironment;
+  readonly metrics: Metrics;
+  readonly logIn: RpcLogIn;
+  questions(): Questions;
+  forwarder(): Forwarder;
+  cluster(): ClusterView;
+}
+
+/** After an attempt to create the state topic, the next waits this long. */
+const creationPauseMs = 1000;
+
+/** The share coordinators of a shard's partitions of `__share_group_state`, and its client of all coordinators. */
+export class ShardShareState {
+  readonly machines: TopicMachines<readonly StateStep[], readonly StateResult[], StateRecord, Prune, ShareStateMachine>;
+  readonly client: StateClient;
+  private readonly options: ShardShareStateOptions;
+  /** Connections of their own, so that writes of share state hold up no transaction. Undefined for a node alone. */
+  private readonly calls: BrokerCalls | undefined;
+  /** Monotonic; Infinity while the topic is being created. */
+  private createsFromMs = 0;
+
+  constructor(options: ShardShareStateOptions) {
+    this.options = options;
+    const { machines, start, environment, logIn, questions, cluster } = options;
+    const { clock, defer, connect, softwareVersion = 'unknown' } = environment;
+    const { nodeId, shards } = start;
+    const listener = machines.config.fixed.interBrokerListenerName;
+    const calls = connect && new BrokerCalls({ nodeId, softwareVersion, clock, connect, logIn, listener, cluster });
+    this.calls = calls;
+    this.machines = this.createMachines();
+    const local = new LocalCoordinators({
+      ...{ nodeId, shards, metadata: machines.replicas.metadata },
+      ask: (owner, question, answered) => questions().ask(owner, question, answered),
+    });
+    this.client = new StateClient({
+      ...{ nodeId, clock, defer },
+      coordinatorOf: (key) => local.coordinatorOf(key),
+      exists: ({ topicId, partition }) => partition >= 0 && partition < this.partitionCount(topicId),
+      createTopic: () => this.createTopic(),
+      askHere: (steps, done) => local.serve(steps, done),
+      askBroker: (node, steps, done) => (calls ? askBroker(calls, node, steps, done) : local.serve(steps, done)),
+    });
+  }
+
+  close(): void {
+    this.client.close();
+    this.machines.close();
+    this.calls?.close();
+  }
+
+  private createMachines(): ShardShareState['machines'] {
+    const { machines, metrics } = this.options;
+    const { config, logger } = machines;
+    const createMachine = (): ShareStateMachine =>
+      new ShareStateMachine({
+        logger,
+        config: {
+          updatesPerSnapshot: config.number('share.coordinator.snapshot.update.records.per.snapshot'),
+          writeTimeoutMs: config.number('share.coordinator.write.timeout.ms'),
+          pruneIntervalMs: config.number('share.coordinator.state.topic.prune.interval.ms'),
+          coldIntervalMs: config.number('share.coordinator.cold.partition.snapshot.interval.ms'),
+        },
+        partitionCount: (topicId) => this.partitionCount(topicId),
+        written: (records) => metrics.add('shareStateWrites', records),
+      });
+    return new TopicMachines(
+      {
+        topic: shareStateTopic,
+        subject: 'share partitions',
+        createMachine,
+        encode: encodeStateRecord,
+        decode: decodeStateRecord,
+        codec: () => config.number('share.coordinator.state.topic.compression.codec') as CompressionCodec,
+        loadBufferBytes: () => config.number('share.coordinator.load.buffer.size'),
+        send: ({ before }: Prune, source) => source.prune(before),
+        sizeOf: ({ states }) => states.size,
+      },
+      machines,
+    );
+  }
+
+  private partitionCount(topicId: string): number {
+    const { topics } = this.options.machines.replicas.metadata;
+    const row = topics.findByIdUuid(topicId);
+    return row < 0 ? 0 : topics.partitionCountOf(row);
+  }
+
+  private createTopic(): void {
+    const { machines, forwarder, cluster } = this.options;
+    const { clock, config, logger } = machines;
+    if (clock.monotonicMs() < this.createsFromMs) return;
+    this.createsFromMs = Number.POSITIVE_INFINITY;
+    const topic = coordinatorTopics.share(config.effective);
+    createInternalTopic(topic, forwarder())
+      .then((code) => {
+        if (code !== 0) warnOfNoTopic(logger, topic, code, cluster());
+      })
+      .catch((error: unknown) => logger.error({ err: error }, `the topic ${topic.name} could not be created`))
+      .finally(() => {
+        this.createsFromMs = clock.monotonicMs() + creationPauseMs;
+      });
+  }
+}

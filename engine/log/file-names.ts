@@ -16,6 +16,8 @@ export const fileSuffix = {
 
 export const leaderEpochFileName = 'leader-epoch-checkpoint';
 export const partitionMetadataFileName = 'partition.metadata';
+/** Millrace's own; only logs with delayed records have it. */
+export const delayFileName = 'delayed-records-checkpoint';
 
 /** Offsets in file names have twenty digits. */
 const offsetDigits = 20;

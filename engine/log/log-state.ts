@@ -79,6 +79,10 @@ export class LogState {
   flushedOffset = 0;
   /** Records below this offset were compacted, as far as required; 0 if none were. */
   cleanedOffset = 0;
+  /** Set by the replica layer for records that wait: retention and cleaning leave the log alone from here on. */
+  keptOffset = Number.POSITIVE_INFINITY;
+  /** The directory had a checkpoint of delayed records when the log was opened. */
+  hadDelayFile = false;
   /** The cleaning that is under way. */
   cleaning: ActiveCleaning | null = null;
   /** How many operations currently forbid cleanings. */

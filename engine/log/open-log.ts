@@ -16,6 +16,7 @@ import {
   withoutSwap,
 } from './directory-files.ts';
 import {
+  delayFileName,
   fileSuffix,
   leaderEpochFileName,
   offsetFileName,
@@ -130,6 +131,7 @@ class Opening {
     const state = this.#state;
     state.isDirectoryMade = true;
     this.#files = sortFiles(entries);
+    state.hadDelayFile = this.#files.names.has(delayFileName);
     inOrder(
       [
         (next) => this.#checkTopic(next),

@@ -6,10 +6,11 @@ import { closeLog, retireDirectory } from './close.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
 import { runCleaning } from './compaction/run-cleaning.ts';
+import { delayFileName } from './file-names.ts';
 import { Flusher } from './flusher.ts';
 import type { EpochEndOffset } from './leader-epochs.ts';
 import { lendRecords } from './lend.ts';
-import { type Finished, type LogDone, LogError, type LogFailure } from './log-error.ts';
+import { closedError, type Finished, type LogDone, LogError, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './offset-lookup.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
@@ -169,6 +170,35 @@ export class PartitionLog {
 
   readInto(location: ReadLocation, target: Uint8Array, done: LogDone<ReadResult>): void {
     this.#reader.readInto(location, target, done);
+  }
+
+  readPart(location: ReadLocation, skipBytes: number, target: Uint8Array, done: Finished): void {
+    this.#reader.readPart(location, skipBytes, target, done);
+  }
+
+  /** Retention and cleaning leave the log alone from `offset` on; DeleteRecords does not. */
+  keepFrom(offset: number): void {
+    this.#state.keptOffset = offset;
+  }
+
+  /** Whether the directory had a checkpoint of delayed records when the log was opened. */
+  get hadDelayFile(): boolean {
+    return this.#state.hadDelayFile;
+  }
+
+  /** Replaces that checkpoint, when all records that it speaks of are durable. */
+  writeDelayFile(bytes: Uint8Array, done: Finished): void {
+    const state = this.#state;
+    const write = (finish: Finished): void => {
+      if (state.isClosed) finish(closedError(state.directory));
+      else state.disk.replaceFile(state.path(delayFileName), bytes, finish);
+    };
+    this.flush((error) => (error === null ? state.flushes.runUntilDone(write, done) : done(error)));
+  }
+
+  removeDelayFile(done: Finished): void {
+    this.#state.hadDelayFile = false;
+    this.#state.disk.remove(this.#state.path(delayFileName), done);
   }
 
   /** Lends the located records, to be sent from their file; null if they must be read. */

@@ -5,7 +5,7 @@ import { batchBaseOffset, batchLastOffset, batchSizeBytes } from '../protocol/re
 import { hasBatchHeader, leastBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
 import { scanBatches, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
-import { closedError, type LogDone, LogError } from './log-error.ts';
+import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 
@@ -101,6 +101,19 @@ export class LogReader {
         return done(null, { lengthBytes: read, nextOffset: location.endOffset, requiredBytes: 0 });
       }
       return this.#wholeBatches(location, segment, into, read, done);
+    });
+  }
+
+  /** Fills `target` from the located batch, `skipBytes` after its start. */
+  readPart({ segment, positionBytes }: ReadLocation, skipBytes: number, target: Uint8Array, done: Finished) {
+    const state = this.#state;
+    assert(segment !== null, 'a read needs a location');
+    const gone = () => done(new LogError('gone', `${segment.file.path} is gone`));
+    if (segment.isGone || state.isClosed) return gone();
+    const from = positionBytes + skipBytes;
+    state.disk.read(segment.file, from, target, isRecent(state, segment, from), (error, read) => {
+      if (segment.isGone) return gone();
+      return done(error ?? (read < target.length ? new LogError('corrupt', `${segment.file.path} at ${from}`) : null));
     });
   }
 

@@ -154,6 +154,7 @@ function countDeletable(state: LogState, nowMs: number): number {
     const next = state.segments[count + 1];
     const endOffset = next?.baseOffset ?? state.logEndOffset;
     if (endOffset > state.highWatermark || isInUse(state, segment)) break;
+    if (endOffset > Math.max(state.keptOffset, state.logStartOffset)) break;
     const isExpired = cleanupDelete && retentionMs >= 0 && nowMs - largestTimestampMs(segment) > retentionMs;
     const isSurplus = surplusBytes - segment.sizeBytes >= 0;
     const isBefore = next !== undefined && endOffset <= state.logStartOffset;

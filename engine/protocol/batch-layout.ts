@@ -30,4 +30,8 @@ export const batchAttributes = {
   transactional: 0x10,
   control: 0x20,
   deleteHorizon: 0x40,
+  /** Millrace's own, for delayed records: some records of the batch are not for consumers. */
+  hides: 0x4000,
+  /** Millrace's own: each record of the batch ends the wait of an earlier one. */
+  settles: 0x2000,
 } as const;

@@ -16,6 +16,7 @@ import {
   batchIsControl,
   batchIsTransactional,
   batchMaxTimestamp,
+  batchRecordCount,
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
 import type { Append } from './append.ts';
@@ -31,6 +32,8 @@ export interface AppendTarget {
   /** When this node began to lead after it had followed, on the clock that all threads share; otherwise 0. */
   readonly ledSinceMs: number;
   readonly validation: ValidationConfig;
+  /** Null or absent unless records may wait in this partition. */
+  readonly delays?: { admit(count: number): string | null } | null;
   /** 0 if a batch may be appended now, otherwise the error code of the answer. */
   appendError(append: Append): number;
   /** A batch was staged. */
@@ -84,6 +87,18 @@ export class AppendQueue {
     else this.take(append);
   }
 
+  /**
+   * Stages a batch that this broker has made, at once: if it waited behind others, the leader could change meanwhile.
+   */
+  pushOwn(append: Append): void {
+    const refused = this.target.appendError(append);
+    if (refused !== 0) append.fail(refused);
+    else {
+      acceptOwn(append);
+      this.stage(append);
+    }
+  }
+
   /** Writes everything that was staged in this turn with one gathered write. */
   submit(): void {
     inflatedBytes = 0;
@@ -101,9 +116,15 @@ export class AppendQueue {
       this.refuse(append, refused);
       return;
     }
-    if (this.staged.length === 0) this.stagedMs = this.host.clock.wallMs();
+    // A delay must not be counted from before its record came.
+    if (this.staged.length === 0 || this.target.validation.delays !== undefined)
+      this.stagedMs = this.host.clock.wallMs();
     const nowMs = this.stagedMs;
-    const status = isMarker(append) ? acceptMarker(append) : this.validate(append, nowMs);
+    const status = isMarker(append) ? acceptOwn(append) : this.validate(append, nowMs);
+    if (status === 'ok' && result.held !== null) {
+      append.replace(result.held);
+      result.batchBytes = append.length;
+    }
     if (status === 'ok') this.stage(append);
     else if (status === 'rejected') this.reject(append, result);
     else this.sendAway(append, nowMs);
@@ -149,11 +170,7 @@ export class AppendQueue {
       this.refuse(append, refused);
       return;
     }
-    if (outcome.replacement !== null) {
-      append.bytes = outcome.replacement;
-      append.from = 0;
-      append.length = outcome.replacement.length;
-    }
+    if (outcome.replacement !== null) append.replace(outcome.replacement);
     takeCompleted(outcome, result);
     this.stage(append);
   }
@@ -181,6 +198,11 @@ export class AppendQueue {
     const refused = batchIsTransactional(bytes, from) && !isMarker(append) ? this.transactionRefusal(append) : 0;
     if (refused !== 0) {
       this.refuse(append, refused);
+      return;
+    }
+    const message = result.heldCount === 0 ? null : (this.target.delays?.admit(result.heldCount) ?? null);
+    if (message !== null) {
+      this.refuse(append, errorCode.POLICY_VIOLATION, { message, recordErrors: [] });
       return;
     }
     append.baseOffset = log.nextOffset;
@@ -255,10 +277,10 @@ function isMarker({ origin, bytes, from }: Append): boolean {
 }
 
 /** This node has made it, so it is as it should be. */
-function acceptMarker({ bytes, from }: Append): ValidationStatus {
+function acceptOwn({ bytes, from }: Append): ValidationStatus {
   result.begin();
   result.batchBytes = batchSizeBytes(bytes, from);
-  result.recordCount = 1;
+  result.recordCount = batchRecordCount(bytes, from);
   result.maxTimestampMs = batchMaxTimestamp(bytes, from);
   return (result.status = 'ok');
 }

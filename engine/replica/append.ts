@@ -76,6 +76,13 @@ export class Append {
     this.timeoutMs = timeoutMs;
   }
 
+  /** Another batch is appended in place of the one that came. */
+  replace(batch: Uint8Array): void {
+    this.bytes = batch;
+    this.from = 0;
+    this.length = batch.length;
+  }
+
   /** The batch waits for the replicas from now on. Only its numbers are kept. */
   beginWait(): void {
     this.bytes = emptyBytes;

@@ -336,7 +336,7 @@ export class FetchGroup {
     // sent from files.
     const committed = Math.min(bound, log.highWatermark);
     const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
-    const mayLend = this.lent !== undefined && isCommitted;
+    const mayLend = this.lent !== undefined && isCommitted && partition.delays === null;
     log.locate(fetchOffset, wanted, mayLend ? committed : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
         this.readOne(at, partition, finished, tries - 1);
@@ -457,7 +457,9 @@ export class FetchGroup {
     partition.log.readInto(location, target, (error, result) => {
       if (error === null && result.lengthBytes > 0 && !this.isCancelled) {
         words[at + fetchEntry.chunk] = chunk;
-        words[at + fetchEntry.length] = result.lengthBytes;
+        const delays = readsToLogEnd(this.reader) ? null : partition.delays;
+        const { lengthBytes } = result;
+        words[at + fetchEntry.length] = delays?.hide(target, lengthBytes, location.fetchOffset) ?? lengthBytes;
         if (this.isOfFollower) partition.throttle.sent(result.lengthBytes);
         this.tellAborted(at, partition, location, result.nextOffset, finished, again);
         return;

@@ -1,6 +1,7 @@
 import type { Checksum } from '../base/codec.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
+import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
@@ -132,6 +133,7 @@ export class FollowedPartition implements FollowedLog {
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
       const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
+      if (hasDelayMark(records, at)) this.partition.expectDelays();
       log.stage(records, at, sizeBytes);
       this.partition.countCopied(sizeBytes);
     }

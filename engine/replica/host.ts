@@ -7,6 +7,7 @@ import type { PartitionLines } from '../base/partition-lines.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
 import type { CompletedBatch } from '../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
+import type { RecordContent } from '../protocol/records/delay-marks.ts';
 import type { AlterPartitionResult, BrokerStates, ProposedChange } from './leadership.ts';
 import type { ThrottledPartitions } from './throttle.ts';
 
@@ -37,6 +38,17 @@ export interface BatchJobs {
    * topic uses another codec.
    */
   checkBatch(batch: Uint8Array, config: ValidationConfig, nowMs: number, done: (outcome: CompletedBatch) => void): void;
+}
+
+/** Writes to dead-letter topics, on whichever broker. */
+export interface DeadLetterSink {
+  /** `problem` is null when all letters are committed. Otherwise it says why not; some may be written all the same. */
+  write(
+    topic: string,
+    sourcePartition: number,
+    letters: readonly RecordContent[],
+    done: (problem: string | null) => void,
+  ): void;
 }
 
 /** A change of a partition's ISR that its leader asks the controller for (AlterPartition, KIP-497). */
@@ -95,6 +107,8 @@ export interface ReplicaHost {
   readonly jobs: BatchJobs;
   readonly replication: ReplicationHost;
   readonly moves: MoveBounds;
+  /** For retry topics. Where there is none, their dead letters wait. */
+  readonly deadLetters?: DeadLetterSink;
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;

@@ -8,7 +8,8 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation } from '../log/reader.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
-import type { MovingLog, Partition } from './partition.ts';
+import type { MovingLog } from './moving-log.ts';
+import type { Partition } from './partition.ts';
 
 /**
  * The result of a step.

@@ -5,6 +5,7 @@ import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { type PartitionRuntime, unreadable } from '../metadata/columns/partition-runtime.ts';
+import { loadDelayState } from './delays/delay-file.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
 import type { LogRetirement } from './log-retirement.ts';
@@ -31,11 +32,15 @@ export class PartitionLogOpener {
     partition: Partition,
     isFirst: boolean,
     isClosedWell: boolean,
-    done: LogDone<PartitionLog>,
+    opened: LogDone<PartitionLog>,
   ): void {
     const { runtime, environment, host } = this.options;
+    const done: LogDone<PartitionLog> = (error, log) => {
+      if (error !== null || !(log.hadDelayFile || partition.validation.delays !== undefined)) opened(error, log);
+      else this.findDelays(directory.disk, partition, log, () => opened(null, log));
+    };
     const { row, topic, partition: index, topicId, topicRow } = partition.identity;
-    const open = (isNew: boolean, opened: LogDone<PartitionLog>): void =>
+    const open = (isNew: boolean, then: LogDone<PartitionLog>): void =>
       openLog(
         {
           disk: directory.disk,
@@ -50,7 +55,7 @@ export class PartitionLogOpener {
           highWatermark: isNew ? 0 : known(runtime.highWatermark(row)),
           cleanedOffset: isNew ? 0 : known(runtime.cleanedOffset(row)),
         },
-        opened,
+        then,
       );
     open(isFirst, (error, log) => {
       if (!(error instanceof LogError) || error.reason !== 'other-topic') {
@@ -72,6 +77,23 @@ export class PartitionLogOpener {
   failed(directory: LogDirectory, partition: Partition, error: Error): void {
     const passes = error instanceof DiskError && error.code === 'EMFILE';
     if (!passes && directory.disk.isOnline()) partition.reportLost();
+  }
+
+  private findDelays(disk: Disk, partition: Partition, log: PartitionLog, done: () => void): void {
+    const { host } = this.options;
+    loadDelayState(disk, log, host, (state) => {
+      const hasMarks = state.lastMarkedOffset >= log.logStartOffset || state.nextOffset < log.logEndOffset;
+      if (hasMarks || partition.validation.delays !== undefined) {
+        partition.expectDelays(state);
+        done();
+        return;
+      }
+      // The topic has lost its key, and the log its last delayed record: it is like any other again.
+      log.removeDelayFile((error) => {
+        if (error !== null) host.logger.warn({ err: error, partition: partition.name }, 'a checkpoint was not removed');
+        done();
+      });
+    });
   }
 
   private setAside(disk: Disk, partition: Partition, done: (error: DiskError | null) => void): void {

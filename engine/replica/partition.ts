@@ -11,9 +11,12 @@ import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
 import type { Append } from './append.ts';
 import { AppendQueue, type AppendTarget } from './append-queue.ts';
 import { askForIsr } from './ask-for-isr.ts';
+import type { DelayState } from './delays/delay-state.ts';
+import { PartitionDelays } from './delays/partition-delays.ts';
 import { Gate } from './gate.ts';
 import type { ReplicaHost, TopicSettings } from './host.ts';
 import { type Assignment, Leadership } from './leadership.ts';
+import type { MovingLog } from './moving-log.ts';
 import type { PartitionIdentity } from './partition-identity.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
@@ -21,15 +24,6 @@ import { ReplicationThrottle } from './throttle.ts';
 import { WaitingAppends } from './waiting-appends.ts';
 import { type DeletionDone, WaitingDeletions } from './waiting-deletions.ts';
 import { Watches } from './watches.ts';
-
-export type PartitionRole = 'leader' | 'follower';
-
-/** The copy of a partition's log that is made in another directory. */
-export interface MovingLog {
-  readonly logStartOffset: number;
-  /** The log that is being copied was cut. */
-  cut(): void;
-}
 
 /**
  * A partition with a replica on this shard. The object is made for the first request, or because there are other
@@ -42,7 +36,7 @@ export class Partition implements AppendTarget {
   /** Fetches that wait for records: those of consumers below the high watermark, those of followers for any. */
   readonly watches = new Watches();
   readonly followerWatches = new Watches();
-  role: PartitionRole = 'follower';
+  role: 'leader' | 'follower' = 'follower';
   leaderEpoch = -1;
   ledSinceMs = 0;
   /** The state of the followers, if this node leads and there are any. */
@@ -56,6 +50,8 @@ export class Partition implements AppendTarget {
   move: MovingLog | null = null;
   /** This node will lead as soon as everything that it copied is in its log. */
   private nextAssignment: Assignment | null = null;
+  /** Null unless records may wait in this log. */
+  delays: PartitionDelays | null = null;
   validation: ValidationConfig;
   private settings: TopicSettings;
   private readonly host: ReplicaHost;
@@ -86,7 +82,7 @@ export class Partition implements AppendTarget {
     this.runtime = runtime;
     this.settings = host.settingsOf(identity.topicRow);
     this.throttle = new ReplicationThrottle(identity.partition, host.replication, () => this.settings);
-    this.validation = this.validationOf(this.settings);
+    this.validation = { ...this.settings.validation, topicPartition: this.name };
     this.queue = new AppendQueue(this, host);
   }
 
@@ -120,7 +116,7 @@ export class Partition implements AppendTarget {
   /** Nothing waits for it or is under way: its log could be closed and opened again unnoticed. */
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.watches.isEmpty || !this.unreplicated.isEmpty) return false;
-    if (this.move !== null || !this.deletions.isEmpty) return false;
+    if (this.move !== null || !this.deletions.isEmpty || this.delays?.isIdle === false) return false;
     // A partition with other replicas is always being copied to or from them.
     if (!this.queue.isIdle || this.role === 'follower' || this.leadership !== null) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
@@ -140,6 +136,7 @@ export class Partition implements AppendTarget {
   /** DeleteRecords: `done` when all live replicas have deleted the records, and no crash can bring them back. */
   deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
     if (this.log.deleteRecordsBefore(offset)) this.published.start();
+    this.delays?.logChanged();
     this.host.writeCheckpoints('log-starts', () => {
       if (this.refused() !== 0) done(this.refusal, -1);
       else if (this.role !== 'leader') done(errorCode.NOT_LEADER_OR_FOLLOWER, -1);
@@ -169,7 +166,7 @@ export class Partition implements AppendTarget {
     if (this.refusal === 0) this.refusal = refusal;
     if (log !== undefined) {
       this.published.begin(log);
-      log.setConfig(this.settings.log);
+      this.configureLog(log);
       if (this.role === 'leader') this.beginTerm();
       else this.published.end();
     }
@@ -197,13 +194,23 @@ export class Partition implements AppendTarget {
   /** Replaces the log by a copy of it. Only while the partition is held. */
   switchTo(log: PartitionLog, disk: Disk): void {
     assert(this.gate.isHeld, 'partition: its log is in use');
-    const isWhole = log.logEndOffset === this.log.logEndOffset;
-    assert(isWhole, 'partition: a log must be replaced by its whole copy');
+    assert(log.logEndOffset === this.log.logEndOffset, 'partition: a log must be replaced by its whole copy');
     log.keepUpWith(this.log);
-    log.setConfig(this.settings.log);
     this.openLog = log;
     this.disk = disk;
     this.published.begin(log);
+    this.configureLog(log);
+  }
+
+  private configureLog(log: PartitionLog): void {
+    log.setConfig(this.settings.log);
+    if (this.validation.delays !== undefined) this.expectDelays();
+    this.delays?.logChanged();
+  }
+
+  /** Records may wait in this log. Without a `state` none has so far. */
+  expectDelays(state?: DelayState): void {
+    this.delays ??= new PartitionDelays(this, this.queue, this.host, state);
   }
 
   /** Whether a read of `log` failed only because the partition has another log by now. */
@@ -276,8 +283,7 @@ export class Partition implements AppendTarget {
   shrinkIsr(): void {
     const { leadership } = this;
     if (leadership === null || !this.isOnline || this.role !== 'leader') return;
-    const change = leadership.shrinking(this.log.logEndOffset, this.host.clock.monotonicMs());
-    if (change !== null) this.askForIsr();
+    if (leadership.shrinking(this.log.logEndOffset, this.host.clock.monotonicMs()) !== null) this.askForIsr();
   }
 
   private askForIsr(): void {
@@ -341,8 +347,8 @@ export class Partition implements AppendTarget {
   /** The topic's configuration changed. */
   reconfigure(): void {
     this.settings = this.host.settingsOf(this.identity.topicRow);
-    this.validation = this.validationOf(this.settings);
-    this.openLog?.setConfig(this.settings.log);
+    this.validation = { ...this.settings.validation, topicPartition: this.name };
+    if (this.openLog !== undefined) this.configureLog(this.openLog);
     if (this.isOnline && this.role === 'leader' && this.gate.isOpen) this.advanceHighWatermark();
   }
 
@@ -361,16 +367,11 @@ export class Partition implements AppendTarget {
     this.leaderEpoch = assignment.leaderEpoch;
     this.assignment = assignment;
     this.isAlone = assignment.replicas.length === 1;
-    if (this.isAlone) this.leadership = null;
-    else this.leadership ??= this.newLeadership();
+    const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
+    this.leadership = this.isAlone ? null : (this.leadership ?? new Leadership(nodeId, brokers, lagTimeMaxMs));
     if (this.openLog === undefined) return;
     this.beginTerm();
     if (isNew) this.wakeWatches();
-  }
-
-  private newLeadership(): Leadership {
-    const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
-    return new Leadership(nodeId, brokers, lagTimeMaxMs);
   }
 
   private beginTerm(): void {
@@ -419,6 +420,7 @@ export class Partition implements AppendTarget {
     const fields = { partition: this.name, from: fromOffset, to: log.logEndOffset };
     this.host.logger.info(fields, 'a log was cut to the point where it agrees with its leader');
     this.move?.cut();
+    this.delays?.logCut();
     const isBelowCheckpoint = this.published.cut();
     this.watches.tell();
     if (isBelowCheckpoint) this.host.writeCheckpoints('all', done);
@@ -445,6 +447,7 @@ export class Partition implements AppendTarget {
     const start = Math.min(logStartOffset, log.highWatermark);
     if (start > log.logStartOffset && log.deleteRecordsBefore(start)) this.published.start();
     this.published.end();
+    this.delays?.logChanged();
     if (log.highWatermark > before) this.watches.tell();
   }
 
@@ -478,6 +481,7 @@ export class Partition implements AppendTarget {
       if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
     }
     this.published.end();
+    this.delays?.logChanged();
     if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
     if (log.highWatermark > before) this.watches.tell();
   }
@@ -491,9 +495,5 @@ export class Partition implements AppendTarget {
   private wakeWatches(): void {
     this.watches.tell();
     this.followerWatches.tell();
-  }
-
-  private validationOf(settings: TopicSettings): ValidationConfig {
-    return { ...settings.validation, topicPartition: this.name };
   }
 }

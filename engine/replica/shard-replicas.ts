@@ -382,6 +382,7 @@ export class ShardReplicas implements PartitionSource {
 
   private flushAndCloseLog(partition: Partition, closed: (failed: boolean) => void): void {
     partition.published.closing();
+    partition.delays?.close();
     const { log } = partition;
     // A flush covers only what is written, so staged batches are written first. If that fails, the flush fails too.
     log.submit(() =>

@@ -119,6 +119,7 @@ export class ShardConfig {
         targetCodec: codecOf[topic.compressionType] as TopicSettings['validation']['targetCodec'],
         targetLevel: levelOf(topic),
         schemas: this.schemaCheck(topic),
+        delays: topic.delays,
       },
       minInsyncReplicas: topic.minInsyncReplicas,
       leaderThrottled: throttledPartitions(topic.leaderThrottledReplicas, nodeId),

@@ -19,6 +19,9 @@ export interface CleaningPlan {
   readonly nextLookMs: number;
 }
 
+/** Delayed records may stop waiting without a new record in the log, so their log is looked at again after this time. */
+const keptLookMs = 10_000;
+
 const nothingToDo: CleaningPlan = {
   firstDirtyOffset: 0,
   firstUncleanableOffset: 0,
@@ -75,7 +78,7 @@ function planOf(
   );
   const youngOffset = young?.baseOffset ?? Number.POSITIVE_INFINITY;
   const bound = Math.min(state.lastStableOffset, state.recoveryPoint, youngOffset, state.activeSegment!.baseOffset);
-  const at = segmentIndexFor(state.segments, bound);
+  const at = segmentIndexFor(state.segments, Math.min(bound, state.keptOffset));
   const firstUncleanableOffset = state.segments[Math.max(0, at)].baseOffset;
   let cleanBytes = 0;
   let cleanableBytes = 0;
@@ -91,6 +94,7 @@ function planOf(
   const dirtyRatio = cleanableBytes === 0 ? 0 : cleanableBytes / (cleanBytes + cleanableBytes);
   const isDue = dirtyRatio > minCleanableDirtyRatio || (isOld && cleanableBytes > 0);
   const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : largestTimestampMs(young) + minCompactionLagMs;
-  const nextLookMs = Math.max(nowMs + 1, Math.min(ripeMs, oldestMs + maxCompactionLagMs));
+  const freedMs = state.keptOffset < bound ? nowMs + keptLookMs : Number.POSITIVE_INFINITY;
+  const nextLookMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, oldestMs + maxCompactionLagMs));
   return { firstDirtyOffset, firstUncleanableOffset, dirtyRatio, isDue, nextLookMs };
 }

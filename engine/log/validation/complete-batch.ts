@@ -9,7 +9,7 @@ import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { compressBatch } from '../compress-batch.ts';
 import { rejectInflating } from './inflate-batch.ts';
-import { keepsCodec, validateBatch, validateInflated } from './validate-batch.ts';
+import { statusOfGood, validateBatch, validateInflated } from './validate-batch.ts';
 import { type PayloadCheck, type RecordError, type ValidationConfig, ValidationResult } from './validation-types.ts';
 
 /** The end of a batch's validation, as plain data for another thread. */
@@ -21,6 +21,8 @@ export interface CompletedBatch {
   readonly recordCount: number;
   readonly maxTimestampMs: number;
   readonly needsSeal: boolean;
+  /** How many records of the replacement must wait; absent means none. */
+  readonly heldCount?: number;
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly recordErrors: readonly RecordError[];
@@ -56,6 +58,7 @@ export async function completeBatch(
     recordCount: out.recordCount,
     maxTimestampMs: out.maxTimestampMs,
     needsSeal: out.needsSeal,
+    heldCount: out.heldCount,
     errorCode: out.errorCode,
     errorMessage: out.errorMessage,
     recordErrors: out.recordErrors,
@@ -72,6 +75,7 @@ export function takeCompleted(completed: CompletedBatch, out: ValidationResult):
   out.recordCount = completed.recordCount;
   out.maxTimestampMs = completed.maxTimestampMs;
   out.needsSeal = completed.needsSeal;
+  out.heldCount = completed.heldCount ?? 0;
   out.errorCode = completed.errorCode;
   out.errorMessage = completed.errorMessage;
   out.recordErrors = completed.recordErrors;
@@ -98,7 +102,11 @@ async function complete(
   if (status === 'needs-payload-check') {
     assert(payloads !== undefined && config.schemas !== null, 'this thread cannot compare records with schemas');
     if (await payloads.findErrors(batch, records, config, config.schemas, out)) return null;
-    status = out.status = keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
+    status = out.status = statusOfGood(config, out);
+  }
+  if (status === 'ok' && out.held !== null) {
+    out.batchBytes = out.held.length;
+    return out.held;
   }
   if (status !== 'needs-recompress' || config.targetCodec === null) return null;
   const replacement = await compressBatch(

@@ -9,6 +9,7 @@ import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from
 import { errorCode } from '../../protocol/errors.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { isSafeInt64, readInt64 } from '../../protocol/records/big-endian.ts';
+import { holdRecords } from './hold-records.ts';
 import { findRecordErrors } from './record-errors.ts';
 import { findSchemaErrors } from './schema-errors.ts';
 import type { ValidationConfig, ValidationResult, ValidationStatus } from './validation-types.ts';
@@ -22,7 +23,8 @@ const leastBatchLength = 14;
 /** For so few records, the loop here is faster than a call of the native one (0.05 us). */
 const fewRecords = 8;
 
-const refusedAttributes = batchAttributes.control | batchAttributes.deleteHorizon;
+const refusedAttributes =
+  batchAttributes.control | batchAttributes.deleteHorizon | batchAttributes.hides | batchAttributes.settles;
 
 /**
  * Checks one partition's records of a Produce request (version 3 and later: one batch of magic 2), `length` bytes at
@@ -133,7 +135,7 @@ function checkHeader(
   if (lastOffsetDelta !== count - 1) return refuse(out, INVALID_RECORD, 'last offset delta');
   out.recordCount = count;
   const attributes = view.batchAttributesOf(bytes, at);
-  if ((attributes & refusedAttributes) !== 0) return refuse(out, INVALID_RECORD, 'control or delete horizon');
+  if ((attributes & refusedAttributes) !== 0) return refuse(out, INVALID_RECORD, 'an attribute that only brokers set');
   out.codec = attributes & batchAttributes.codecMask;
   if (out.codec > compressionCodec.zstd) return refuse(out, INVALID_RECORD, 'codec');
   if (view.batchHasProducerId(bytes, at) && view.batchBaseSequence(bytes, at) < 0) {
@@ -179,12 +181,20 @@ function validateRecords(
   out.maxTimestampMs = config.isLogAppendTime ? nowMs : latest;
   out.needsSeal =
     config.isLogAppendTime || claimsAppendTime || readInt64(bytes, at + batchLayout.maxTimestamp) !== latest;
+  if (config.delays !== undefined && !holdRecords(bytes, at, area.subarray(start, end), config, nowMs, out)) {
+    return 'rejected';
+  }
   if (schemas?.ofPayloads === true) return (out.status = 'needs-payload-check');
-  return (out.status = keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress');
+  return (out.status = statusOfGood(config, out));
+}
+
+/** What is left to do for a batch whose records are good. Waiting records are never compressed. */
+export function statusOfGood(config: ValidationConfig, out: ValidationResult): ValidationStatus {
+  return out.held !== null || keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
 }
 
 /** Whether the topic stores batches of this codec as they are. */
-export function keepsCodec({ targetCodec }: ValidationConfig, codec: number): boolean {
+function keepsCodec({ targetCodec }: ValidationConfig, codec: number): boolean {
   return targetCodec === null || targetCodec === codec;
 }
 

@@ -1,4 +1,5 @@
 import type { CompressionCodec } from '../../base/codec.ts';
+import type { DelayRules } from '../../base/delay-rules.ts';
 
 /** What a partition's topic and broker require of produced batches. Made again when a configuration changes. */
 export interface ValidationConfig {
@@ -24,6 +25,8 @@ export interface ValidationConfig {
   readonly targetLevel: number | undefined;
   /** Null for topics that take records without schemas. */
   readonly schemas: SchemaCheck | null;
+  /** Absent for topics that deliver every record at once. */
+  readonly delays?: DelayRules | undefined;
 }
 
 /** Which parts of a record need a schema of the topic's subject. Plain data, for background threads too. */
@@ -87,6 +90,9 @@ export class ValidationResult {
   inflatedBytes = 0;
   /** Header fields covered by the checksum must be written again. */
   needsSeal = false;
+  /** The batch to append instead of the original, if some of its records must wait, and how many do. */
+  held: Uint8Array | null = null;
+  heldCount = 0;
   errorCode = 0;
   /** For the answer; null if Apache Kafka's broker has no message either. */
   errorMessage: string | null = null;
@@ -104,6 +110,8 @@ export class ValidationResult {
     this.codec = 0;
     this.inflatedBytes = 0;
     this.needsSeal = false;
+    this.held = null;
+    this.heldCount = 0;
     this.errorCode = 0;
     this.errorMessage = null;
     this.recordErrors = noErrors;

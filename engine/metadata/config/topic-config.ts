@@ -1,4 +1,5 @@
 /** A topic's configuration, as its logs and the code that appends to them use it. */
+import type { DelayRules } from '../../base/delay-rules.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import { topicKeys } from './definitions.ts';
 import { topicSynonyms } from './synonyms.ts';
@@ -28,6 +29,7 @@ export interface TopicConfig extends LogConfig {
   readonly keySchemaValidation: boolean;
   readonly valueSchemaValidation: boolean;
   readonly payloadValidation: boolean;
+  readonly delays: DelayRules | undefined;
 }
 
 /**
@@ -111,5 +113,15 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     keySchemaValidation: values.boolean('confluent.key.schema.validation'),
     valueSchemaValidation: values.boolean('confluent.value.schema.validation'),
     payloadValidation: values.boolean('millrace.schema.payload.validation'),
+    delays: delayRules(values),
   };
+}
+
+function delayRules(values: ConfigValues): DelayRules | undefined {
+  const pausesMs = values.list('millrace.retry.pauses.ms').map(Number);
+  const deadLetterTopic = values.text('errors.deadletterqueue.topic.name');
+  const retries = pausesMs.length > 0 || deadLetterTopic !== '' ? { pausesMs, deadLetterTopic } : null;
+  if (retries === null && !values.boolean('millrace.delayed.delivery')) return undefined;
+  const maxDelayMs = values.number('millrace.delayed.max.ms');
+  return { maxDelayMs, maxRecords: values.number('millrace.delayed.max.records'), retries };
 }

@@ -7,7 +7,7 @@ import { bootstrapServersError, votersError } from './voters.ts';
  * Reads a cell of the definition tables:
  * `[0,...]`, `[1,...,9]`, `[1,...,9] or -1` (numbers), `[a, b]`, `(case insensitive) [a, b]`, `non-empty string`,
  * `non-null string`, `list`, `non-empty list`, `list of [a, b]`, `voters`, `bootstrap servers`, `throttled replicas`,
- * `offset reset`. An empty cell allows everything.
+ * `offset reset`, `pauses`. An empty cell allows everything.
  */
 export function parseValidator(cell: string, type: ConfigType, nullAllowed: boolean): Validator | null {
   switch (cell) {
@@ -19,6 +19,8 @@ export function parseValidator(cell: string, type: ConfigType, nullAllowed: bool
       return (name, value) => (value === null ? invalidValue(name, 'null', 'entry must be non null') : null);
     case 'throttled replicas':
       return throttledReplicas;
+    case 'pauses':
+      return pauses;
     case 'offset reset':
       return offsetReset;
     case 'voters':
@@ -103,6 +105,12 @@ const throttledReplicas: Validator = (name, value) => {
   if (list.every((one) => /^([0-9]+:[0-9]+)?$/.test(one))) return null;
   const why = `${name} must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...`;
   return invalidValue(name, `[${list.join(', ')}]`, why);
+};
+
+const pauses: Validator = (name, value) => {
+  const list = value as readonly string[];
+  if (list.every((one) => /^[0-9]{1,12}$/.test(one))) return null;
+  return invalidValue(name, list.join(','), 'Value must be milliseconds separated by commas, such as 1000,60000');
 };
 
 const offsetReset: Validator = (name, value) => {

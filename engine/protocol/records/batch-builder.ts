@@ -21,6 +21,8 @@ export interface BatchOptions {
   readonly isControl?: boolean;
   /** Every record's time is this one, and the batch says so. */
   readonly logAppendTimeMs?: number;
+  /** Bits of `delayMarks`. */
+  readonly marks?: number;
 }
 
 const firstCapacityBytes = 512;
@@ -115,6 +117,14 @@ export class BatchBuilder {
     return true;
   }
 
+  /** Sets the attributes of the last record: see delay-marks.ts. */
+  markLast(attributes: number): this {
+    let at = this.#recordAt;
+    while (this.#bytes[at] >= 0x80) at++;
+    this.#bytes[at + 1] = attributes;
+    return this;
+  }
+
   /** A control record; the builder's options must say that the batch is one of control. */
   appendControl(timestampMs: number, type: ControlRecordType, value: Uint8Array): this {
     assert(this.#options.isControl === true, 'a control record in a batch of data');
@@ -149,7 +159,7 @@ export class BatchBuilder {
     assert(this.#count > 0, 'a batch without records');
     const options = this.#options;
     const { logAppendTimeMs } = options;
-    let attributes: number = codec;
+    let attributes: number = codec | (options.marks ?? 0);
     if (logAppendTimeMs !== undefined) attributes |= batchAttributes.logAppendTime;
     if (options.isTransactional === true) attributes |= batchAttributes.transactional;
     if (options.isControl === true) attributes |= batchAttributes.control;

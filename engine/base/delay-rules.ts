@@ -1,0 +1,17 @@
+/** What a topic with delayed records requires of them. Plain data, for background threads too. */
+export interface DelayRules {
+  /** millrace.delayed.max.ms */
+  readonly maxDelayMs: number;
+  /** millrace.delayed.max.records */
+  readonly maxRecords: number;
+  /** Null unless it is a retry topic. */
+  readonly retries: RetryRules | null;
+}
+
+/** At least one of the two is not empty. */
+export interface RetryRules {
+  /** millrace.retry.pauses.ms */
+  readonly pausesMs: readonly number[];
+  /** errors.deadletterqueue.topic.name */
+  readonly deadLetterTopic: string;
+}

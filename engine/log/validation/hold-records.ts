@@ -1,0 +1,179 @@
+/**
+ * For topics with delayed records: finds the records of a produced batch that must wait, and writes the batch again
+ * with them marked. It keeps its producer, sequence and count, so idempotence and transactions do not notice.
+ */
+import type { DelayRules, RetryRules } from '../../base/delay-rules.ts';
+import { batchLimits } from '../../base/limits.ts';
+import { batchAttributes } from '../../protocol/batch-layout.ts';
+import { deadLetterHeader } from '../../protocol/dead-letter-headers.ts';
+import { delayHeader } from '../../protocol/delay-headers.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { BatchBuilder, type RecordHeader } from '../../protocol/records/batch-builder.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import { asciiBytes, contentOf, headerNumber, recordMark } from '../../protocol/records/delay-marks.ts';
+import { RecordCursor } from '../../protocol/records/record-cursor.ts';
+import { rejectRecords } from './record-errors.ts';
+import type { RecordError, ValidationConfig, ValidationResult } from './validation-types.ts';
+
+/** Waiting records are stored uncompressed, so that each can be read alone. This limits their batch. */
+const mostBatchBytes = 16 * 1024 * 1024;
+/** A delivered record has one more header, and must still fit into a segment. */
+const roomBytes = 64;
+
+const names = { ...delayHeader, ...deadLetterHeader };
+type Name = keyof typeof names;
+const nameBytes = new Map((Object.keys(names) as Name[]).map((name) => [name, asciiBytes(names[name])]));
+const namesByLength = Map.groupBy(nameBytes, ([, bytes]) => bytes.length);
+
+/** What the headers of one record ask for. */
+class Wishes {
+  /** -1: no time is asked for. */
+  dueMs = -1;
+  /** For retry topics: how often the record has failed before. */
+  earlierFailures = 0;
+  isRetriedNow = false;
+
+  /** Returns what is wrong with them, or null. With both headers of a delay, the later time counts. */
+  read(cursor: RecordCursor, { maxDelayMs, retries }: DelayRules, nowMs: number): string | null {
+    let [atMs, afterMs] = [-1, -1];
+    this.earlierFailures = 0;
+    this.isRetriedNow = false;
+    while (cursor.nextHeader()) {
+      const name = nameAt(cursor.bytes, cursor.headerKeyAt, cursor.headerKeyLength);
+      if (name === 'retryNow') this.isRetriedNow = true;
+      const isCount = name === 'deliveryCount' && retries !== null;
+      if (name !== 'deliverAt' && name !== 'deliverAfter' && !isCount) continue;
+      const value = headerNumber(cursor);
+      if (Number.isNaN(value)) {
+        return `the header ${names[name]} must be ${isCount ? 'a count' : 'milliseconds'} as text, in up to 15 digits`;
+      }
+      if (isCount) this.earlierFailures = value;
+      else if (name === 'deliverAt') atMs = value;
+      else afterMs = value;
+    }
+    this.dueMs = Math.max(atMs, afterMs < 0 ? -1 : nowMs + afterMs);
+    const delayMs = this.dueMs - nowMs;
+    return delayMs > maxDelayMs ? `a delay of ${delayMs} ms is more than millrace.delayed.max.ms, ${maxDelayMs}` : null;
+  }
+}
+
+/**
+ * `records` are well-formed and inflated; their header is at `at` in `bytes`. Sets `held` and `heldCount` of `out` if
+ * a record must wait. False: the batch is rejected.
+ */
+export function holdRecords(
+  bytes: Uint8Array,
+  at: number,
+  records: Uint8Array,
+  config: ValidationConfig,
+  nowMs: number,
+  out: ValidationResult,
+): boolean {
+  const rules = config.delays!;
+  const cursor = new RecordCursor();
+  const wishes = new Wishes();
+  const errors: RecordError[] = [];
+  let heldCount = 0;
+  cursor.openInflated(bytes, at, records);
+  while (errors.length < batchLimits.recordErrors && cursor.next()) {
+    const message = wishes.read(cursor, rules, nowMs);
+    if (message !== null) errors.push({ batchIndex: cursor.index, message });
+    else if (wishes.dueMs > nowMs || rules.retries !== null) heldCount++;
+  }
+  if (errors.length > 0) rejectRecords(errors, errorCode.INVALID_RECORD, out);
+  if (errors.length > 0 || heldCount === 0) return errors.length === 0;
+
+  const builder = builderLike(bytes, at);
+  const limitBytes = Math.min(mostBatchBytes, config.segmentBytes - roomBytes);
+  const baseTimestamp = view.batchBaseTimestamp(bytes, at);
+  cursor.openInflated(bytes, at, records);
+  while (cursor.next()) {
+    wishes.read(cursor, rules, nowMs);
+    const timestampMs = config.isLogAppendTime ? nowMs : baseTimestamp + cursor.timestampDelta;
+    appendRecord(builder, cursor, timestampMs, wishes, rules.retries, nowMs);
+    if (builder.sizeBytes <= limitBytes) continue;
+    const message = `A batch with delayed records is stored uncompressed, and may have ${limitBytes} bytes then.`;
+    out.reject(errorCode.MESSAGE_TOO_LARGE, 'size with delayed records', message);
+    return false;
+  }
+  out.held = builder.build(laterChecksum);
+  out.heldCount = heldCount;
+  out.needsSeal = true;
+  return true;
+}
+
+/** `assignOffsets` seals the batch. */
+const laterChecksum = { crc32c: () => 0, crc32: () => 0 };
+
+function builderLike(bytes: Uint8Array, at: number): BatchBuilder {
+  return new BatchBuilder({
+    producerId: view.batchProducerId(bytes, at),
+    producerEpoch: view.batchProducerEpoch(bytes, at),
+    baseSequence: view.batchBaseSequence(bytes, at),
+    isTransactional: view.batchIsTransactional(bytes, at),
+    marks: batchAttributes.hides,
+  });
+}
+
+function appendRecord(
+  builder: BatchBuilder,
+  cursor: RecordCursor,
+  timestampMs: number,
+  wishes: Wishes,
+  retries: RetryRules | null,
+  nowMs: number,
+): void {
+  const { key, value, headers: given } = contentOf(cursor);
+  if (retries === null && wishes.dueMs <= nowMs) {
+    builder.append(timestampMs, key, value, given);
+    return;
+  }
+  const headers = keptHeaders(given, retries !== null);
+  let pauseMs: number | null = 0;
+  if (retries !== null && !wishes.isRetriedNow) {
+    headers.push(numberHeader('deliveryCount', wishes.earlierFailures + 1));
+    pauseMs = pauseAfter(wishes.earlierFailures + 1, retries);
+  }
+  if (pauseMs !== null) {
+    const dueMs = Math.ceil(Math.max(wishes.dueMs, nowMs + pauseMs));
+    headers.push(numberHeader('sentTimestamp', timestampMs), numberHeader('deliverAt', dueMs));
+  }
+  builder.append(timestampMs, key, value, headers).markLast(pauseMs === null ? recordMark.dead : recordMark.waiting);
+}
+
+/** Null: the record has had all its pauses, and is a dead letter. */
+function pauseAfter(failures: number, { pausesMs, deadLetterTopic }: RetryRules): number | null {
+  if (failures > pausesMs.length && deadLetterTopic !== '') return null;
+  return pausesMs[Math.min(failures, pausesMs.length) - 1];
+}
+
+/**
+ * Applications send a record on with all its headers, and append those of the failure. What an earlier delivery has
+ * added goes. Of a failure the first place stays, and the last group and message.
+ */
+function keptHeaders(headers: readonly RecordHeader[], isRetry: boolean): RecordHeader[] {
+  const kept: RecordHeader[] = [];
+  const ofFailure = new Map<Name, RecordHeader>();
+  for (const header of headers) {
+    const name = nameAt(header.key, 0, header.key.length);
+    if (name === undefined || (!isRetry && name in deadLetterHeader)) kept.push(header);
+    else if (name === 'group' || name === 'message') ofFailure.set(name, header);
+    else if ((name === 'topic' || name === 'partition' || name === 'offset') && !ofFailure.has(name)) {
+      ofFailure.set(name, header);
+    }
+  }
+  return [...kept, ...ofFailure.values()];
+}
+
+function numberHeader(name: Name, value: number): RecordHeader {
+  return { key: nameBytes.get(name)!, value: asciiBytes(String(value)) };
+}
+
+function nameAt(bytes: Uint8Array, at: number, length: number): Name | undefined {
+  for (const [name, wanted] of namesByLength.get(length) ?? []) {
+    let index = 0;
+    while (index < length && bytes[at + index] === wanted[index]) index++;
+    if (index === length) return name;
+  }
+  return undefined;
+}

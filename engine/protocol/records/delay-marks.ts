@@ -1,0 +1,85 @@
+/**
+ * How a log tells of delayed records (docs/decisions/0037): by two bits of a batch's attributes, and by the attributes
+ * of its records. Apache Kafka uses neither, and copies both.
+ */
+import { batchAttributes } from '../batch-layout.ts';
+import type { RecordHeader } from './batch-builder.ts';
+import { batchAttributesOf } from './batch-view.ts';
+import { isOldBatch } from './old-batches.ts';
+import type { RecordCursor } from './record-cursor.ts';
+
+/** The attributes of a record in a batch that `hides`. Consumers get only plain records. */
+export const recordMark = {
+  plain: 0,
+  /** Its last header has the time at which its copy is appended. */
+  waiting: 1,
+  /** It is to be written to the dead-letter topic. */
+  dead: 2,
+  /** It says that a dead letter was written. */
+  receipt: 3,
+} as const;
+
+export const delayMarks = batchAttributes.hides | batchAttributes.settles;
+
+export interface RecordContent {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers: readonly RecordHeader[];
+}
+
+export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
+  return (batchAttributesOf(bytes, at) & delayMarks) !== 0 && !isOldBatch(bytes, at);
+}
+
+/** Numbers of so many digits are exact. */
+const mostDigits = 15;
+
+/** The value of the cursor's header as a whole number, without the blanks around it; NaN if it is none. */
+export function headerNumber({ bytes, headerValueAt, headerValueLength }: RecordCursor): number {
+  let [at, end] = [headerValueAt, headerValueAt + headerValueLength];
+  while (at < end && isBlank(bytes[at])) at++;
+  while (at < end && isBlank(bytes[end - 1])) end--;
+  if (at >= end || end - at > mostDigits) return Number.NaN;
+  let value = 0;
+  for (; at < end; at++) {
+    const digit = bytes[at] - 0x30;
+    if (digit < 0 || digit > 9) return Number.NaN;
+    value = value * 10 + digit;
+  }
+  return value;
+}
+
+const isBlank = (byte: number): boolean => byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d;
+
+/** The broker's number is in the last header: the time of a waiting record, or the offset that a record settles. */
+export function lastHeaderNumber(cursor: RecordCursor): number {
+  let hasHeader = false;
+  while (cursor.nextHeader()) hasHeader = true;
+  return hasHeader ? headerNumber(cursor) : Number.NaN;
+}
+
+/** For names and numbers, which are ASCII. */
+export function asciiBytes(text: string): Uint8Array {
+  const bytes = new Uint8Array(text.length);
+  for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+  return bytes;
+}
+
+/** The cursor's header, as views of its bytes. */
+export function headerOf(cursor: RecordCursor): RecordHeader {
+  const key = viewOf(cursor, cursor.headerKeyAt, cursor.headerKeyLength)!;
+  return { key, value: viewOf(cursor, cursor.headerValueAt, cursor.headerValueLength) };
+}
+
+/** The cursor's record, as views of its bytes. */
+export function contentOf(cursor: RecordCursor): RecordContent {
+  const headers: RecordHeader[] = [];
+  cursor.rewindHeaders();
+  while (cursor.nextHeader()) headers.push(headerOf(cursor));
+  const key = viewOf(cursor, cursor.keyAt, cursor.keyLength);
+  return { key, value: viewOf(cursor, cursor.valueAt, cursor.valueLength), headers };
+}
+
+function viewOf({ bytes }: RecordCursor, at: number, length: number): Uint8Array | null {
+  return length < 0 ? null : bytes.subarray(at, at + length);
+}

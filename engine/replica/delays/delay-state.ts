@@ -1,0 +1,127 @@
+import type { Checksum } from '../../base/codec.ts';
+import { readEndTransactionMarker } from '../../log/control-record.ts';
+import { batchAttributes } from '../../protocol/batch-layout.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import { hasDelayMark, lastHeaderNumber, recordMark } from '../../protocol/records/delay-marks.ts';
+import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { RecordCursor } from '../../protocol/records/record-cursor.ts';
+import { WaitingIndex } from './waiting-index.ts';
+
+/** The first and the last offset of a batch. */
+export type OffsetRange = readonly [number, number];
+
+const cursor = new RecordCursor();
+
+/** Which records of a log still wait. It follows from the committed batches alone, on leader and followers alike. */
+export class DelayState {
+  /** Records whose copy is not in the log yet. */
+  readonly waiting = new WaitingIndex();
+  /** Records that are not in their dead-letter topic yet. */
+  readonly dead = new WaitingIndex();
+  /** By producer id: the batches with such records whose transaction is open, in order. */
+  readonly transactions = new Map<bigint, OffsetRange[]>();
+  /** Everything below was replayed. */
+  nextOffset: number;
+  /** The last offset of the last batch with a mark; -1 if none was seen. */
+  lastMarkedOffset = -1;
+
+  constructor(nextOffset: number) {
+    this.nextOffset = nextOffset;
+  }
+
+  get count(): number {
+    return this.waiting.count + this.dead.count;
+  }
+
+  /** The log is needed from here on. */
+  get neededOffset(): number {
+    return Math.min(this.waiting.firstOffset, this.dead.firstOffset, this.nextOffset);
+  }
+
+  /** Nothing below `offset` waits any more. */
+  forgetBelow(offset: number): void {
+    this.settle(0, offset - 1);
+    this.nextOffset = Math.max(this.nextOffset, offset);
+    for (const [producerId, batches] of this.transactions) {
+      if (batches.at(-1)![1] < offset) this.transactions.delete(producerId);
+    }
+  }
+
+  /**
+   * Takes the next whole batch of the log. Returns how many waiting records it has, or -1 if it is damaged and says
+   * nothing.
+   *
+   * No replica cleans its log beyond a record that waits. So wherever the cleaner has removed something, all records
+   * before were delivered. That counts for a replica that copies a log in which the cleaner has removed the copies.
+   */
+  replay(bytes: Uint8Array, at: number, checksum: Checksum): number {
+    const lastOffset = storedLastOffset(bytes, at);
+    const baseOffset = view.batchBaseOffset(bytes, at);
+    let added = 0;
+    if (!isOldBatch(bytes, at)) {
+      if (hasDelayMark(bytes, at)) this.lastMarkedOffset = lastOffset;
+      if (baseOffset > this.nextOffset) this.forgetBelow(baseOffset);
+      const isThinned = view.batchRecordCount(bytes, at) !== lastOffset - baseOffset + 1;
+      if (isThinned || view.batchHasDeleteHorizon(bytes, at)) this.forgetBelow(lastOffset + 1);
+      else if (view.batchIsControl(bytes, at)) this.endTransaction(bytes, at);
+      else if (hasDelayMark(bytes, at)) added = this.replayMarked(bytes, at, checksum);
+    }
+    this.nextOffset = Math.max(this.nextOffset, lastOffset + 1);
+    return added;
+  }
+
+  /** The records in this range are not part of an open transaction. */
+  release(fromOffset: number, lastOffset: number): void {
+    this.waiting.release(fromOffset, lastOffset);
+    this.dead.release(fromOffset, lastOffset);
+  }
+
+  private settle(fromOffset: number, lastOffset: number): void {
+    this.waiting.settle(fromOffset, lastOffset);
+    this.dead.settle(fromOffset, lastOffset);
+  }
+
+  private replayMarked(bytes: Uint8Array, at: number, checksum: Checksum): number {
+    if (!view.isIntactBatch(bytes, at, bytes.length, checksum)) return -1;
+    cursor.openBatch(bytes, at);
+    if ((view.batchAttributesOf(bytes, at) & batchAttributes.settles) !== 0) {
+      while (cursor.next()) {
+        const offset = lastHeaderNumber(cursor);
+        if (offset >= 0) this.settle(offset, offset);
+      }
+      return 0;
+    }
+    const batchOffset = view.batchBaseOffset(bytes, at);
+    const before = this.count;
+    while (cursor.next()) {
+      // The log may begin within a batch.
+      if (cursor.attributes === recordMark.plain || cursor.offset < this.nextOffset) continue;
+      const { offset, recordAt, recordEnd } = cursor;
+      const isDead = cursor.attributes === recordMark.dead;
+      const dueMs = isDead ? 0 : lastHeaderNumber(cursor) || 0;
+      const crc = checksum.crc32c(bytes, 0, recordAt, recordEnd);
+      const record = { offset, dueMs, batchOffset, positionBytes: recordAt - at, sizeBytes: recordEnd - recordAt, crc };
+      (isDead ? this.dead : this.waiting).add(record);
+    }
+    const range = [batchOffset, view.batchLastOffset(bytes, at)] as const;
+    if (view.batchIsTransactional(bytes, at)) {
+      const producerId = view.batchProducerId(bytes, at);
+      const batches = this.transactions.get(producerId) ?? [];
+      batches.push(range);
+      this.transactions.set(producerId, batches);
+    } else this.release(...range);
+    return this.count - before;
+  }
+
+  private endTransaction(bytes: Uint8Array, at: number): void {
+    const producerId = view.batchProducerId(bytes, at);
+    const batches = this.transactions.get(producerId);
+    const marker = batches === undefined ? null : readEndTransactionMarker(bytes, at);
+    if (batches === undefined || marker === null) return;
+    this.transactions.delete(producerId);
+    for (const range of batches) {
+      if (marker.isAbort) this.settle(...range);
+      else this.release(...range);
+    }
+  }
+}

@@ -1,0 +1,22 @@
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { ValidationConfig } from '../../log/validation/validation-types.ts';
+import type { Append } from '../append.ts';
+import type { PartitionIdentity } from '../partition-identity.ts';
+
+/** What delayed records need from their partition. */
+export interface DelayTarget {
+  readonly identity: PartitionIdentity;
+  readonly name: string;
+  readonly role: 'leader' | 'follower';
+  readonly leaderEpoch: number;
+  readonly hasLog: boolean;
+  readonly isOnline: boolean;
+  readonly log: PartitionLog;
+  readonly validation: ValidationConfig;
+  whenOpen(action: () => void): void;
+}
+
+/** Takes batches that this broker has made. */
+export interface OwnAppends {
+  pushOwn(append: Append): void;
+}

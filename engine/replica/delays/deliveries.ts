@@ -1,0 +1,182 @@
+import type { Timer } from '../../base/clock.ts';
+import { LogError } from '../../log/log-error.ts';
+import { batchAttributes, batchHeaderBytes } from '../../protocol/batch-layout.ts';
+import { delayHeader } from '../../protocol/delay-headers.ts';
+import { errorName } from '../../protocol/errors.ts';
+import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
+import { asciiBytes, delayMarks, recordMark } from '../../protocol/records/delay-marks.ts';
+import { emptyBytes } from '../../protocol/types.ts';
+import { Append } from '../append.ts';
+import type { ReplicaHost } from '../host.ts';
+import type { DelayTarget, OwnAppends } from './delay-target.ts';
+import { type DueRecord, readWaiting } from './read-waiting.ts';
+import type { WaitingIndex, WaitingRecord } from './waiting-index.ts';
+
+/** What one round delivers, unless a single record is larger: a few milliseconds of work. */
+const recordsAtOnce = 1000;
+const bytesAtOnce = 512 * 1024;
+/** A delivered record is at most so much larger than the waiting one. */
+const addedBytes = 64;
+/** The wall clock may be set while a timer runs. */
+const longestSleepMs = 1000;
+/** After a failure: the first pause, and the longest. */
+const firstPauseMs = 50;
+const longestPauseMs = 5000;
+
+const sentOffsetName = asciiBytes(delayHeader.sentOffset);
+const retryPlaceName = asciiBytes(delayHeader.retryPlace);
+
+export interface DeliveriesOptions {
+  readonly target: DelayTarget;
+  readonly queue: OwnAppends;
+  readonly host: ReplicaHost;
+  readonly index: WaitingIndex;
+  /** The records of `index` go to the dead-letter topic, and only receipts to this log. */
+  readonly areDead: boolean;
+  /** A record is not where the index says. */
+  misled(): void;
+}
+
+type Delivered = (problem: string | null) => void;
+
+/**
+ * Delivers the due records of one index, for one epoch of this node as leader, a round at a time. It begins when the
+ * index knows all that earlier leaders have appended. It changes nothing but the log: a record stays taken until its
+ * copy is committed and replayed.
+ */
+export class Deliveries {
+  private readonly options: DeliveriesOptions;
+  private readonly leaderEpoch: number;
+  private timer: Timer | undefined;
+  private timerDueMs = Number.POSITIVE_INFINITY;
+  /** A round is under way, or the pause after one that failed. */
+  private isBusy = false;
+  private isStopped = false;
+  private failures = 0;
+
+  constructor(options: DeliveriesOptions) {
+    this.options = options;
+    this.leaderEpoch = options.target.leaderEpoch;
+    options.index.putAllBack();
+  }
+
+  private get isCurrent(): boolean {
+    const { role, leaderEpoch, isOnline } = this.options.target;
+    return !this.isStopped && role === 'leader' && leaderEpoch === this.leaderEpoch && isOnline;
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.timer?.cancel();
+  }
+
+  /** The index may have a record that is due earlier. */
+  look(): void {
+    if (this.isBusy || !this.isCurrent) return;
+    const { index, host, target } = this.options;
+    index.settle(0, target.log.logStartOffset - 1);
+    const nowMs = host.clock.wallMs();
+    const { nextDueMs } = index;
+    if (nextDueMs <= nowMs) this.deliverDue(nowMs);
+    else if (nextDueMs < this.timerDueMs) this.sleep(Math.min(nextDueMs - nowMs, longestSleepMs), nextDueMs);
+  }
+
+  private sleep(delayMs: number, dueMs: number): void {
+    this.timer?.cancel();
+    this.timerDueMs = dueMs;
+    this.timer = this.options.host.clock.schedule(Math.ceil(delayMs), () => {
+      this.timerDueMs = Number.POSITIVE_INFINITY;
+      this.isBusy = false;
+      this.look();
+    });
+  }
+
+  private deliverDue(nowMs: number): void {
+    const { index, target, host, areDead } = this.options;
+    this.timer?.cancel();
+    this.timerDueMs = Number.POSITIVE_INFINITY;
+    this.isBusy = true;
+    const { maxMessageBytes, segmentBytes } = target.validation;
+    const mostBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
+    // The dead-letter topic may have a lower limit than this one.
+    const taken = index.takeDue(nowMs, this.failures > 0 ? 1 : recordsAtOnce, mostBytes, addedBytes);
+    const delivered: Delivered = (problem) => this.ended(taken, problem);
+    readWaiting(target.log, taken, host.checksum, (error, records) => {
+      if (!this.isCurrent) return;
+      if (error instanceof LogError && error.reason === 'corrupt') this.options.misled();
+      else if (error !== null) delivered(error.message);
+      else if (areDead) this.writeLetters(records, delivered);
+      else this.append(records, delivered);
+    });
+  }
+
+  private ended(taken: readonly WaitingRecord[], problem: string | null): void {
+    if (!this.isCurrent) return;
+    const { index, host, target, areDead } = this.options;
+    if (problem === null) {
+      this.failures = 0;
+      this.isBusy = false;
+      this.look();
+      return;
+    }
+    index.putBack(taken);
+    // The first failure may be a topic that is being created, or a log that was just moved.
+    if (this.failures > 0) {
+      const what = areDead ? 'dead letters cannot be written; they wait' : 'due records cannot be delivered; they wait';
+      host.clientLog.warn({ partition: target.name, problem }, what);
+    }
+    this.sleep(Math.min(firstPauseMs * 2 ** this.failures++, longestPauseMs), Number.NEGATIVE_INFINITY);
+  }
+
+  private writeLetters(records: readonly DueRecord[], delivered: Delivered): void {
+    const { target, host } = this.options;
+    const deadLetterTopic = target.validation.delays?.retries?.deadLetterTopic ?? '';
+    if (deadLetterTopic === '' || host.deadLetters === undefined) {
+      delivered('the topic names no dead-letter topic');
+      return;
+    }
+    const { topic, partition } = target.identity;
+    const letters = records.map(({ key, value, headers, offset }) => {
+      const place = { key: retryPlaceName, value: asciiBytes(`${topic}/${partition}/${offset}`) };
+      return { key, value, headers: [...headers, place] };
+    });
+    host.deadLetters.write(deadLetterTopic, partition, letters, (problem) => {
+      if (problem === null) this.append(records, delivered);
+      else delivered(problem);
+    });
+  }
+
+  private append(records: readonly DueRecord[], delivered: Delivered): void {
+    const { target, queue, index } = this.options;
+    target.whenOpen(() => {
+      if (!this.isCurrent) return;
+      // DeleteRecords may have come in between.
+      const left = records.filter(({ offset }) => offset >= target.log.logStartOffset && index.has(offset));
+      if (left.length === 0) {
+        delivered(null);
+        return;
+      }
+      const batch = this.batchOf(left);
+      const completed = (_tag: number, code: number): void => delivered(code === 0 ? null : `${errorName(code)}`);
+      const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed }, 0);
+      append.origin = 'coordinator';
+      queue.pushOwn(append);
+    });
+  }
+
+  /** The copies have the time of their delivery, because retention counts from it. */
+  private batchOf(records: readonly DueRecord[]): Uint8Array {
+    const { host, target, areDead } = this.options;
+    const nowMs = Math.floor(host.clock.wallMs());
+    const builder = new BatchBuilder({
+      marks: areDead ? delayMarks : batchAttributes.settles,
+      ...(target.validation.isLogAppendTime ? { logAppendTimeMs: nowMs } : {}),
+    });
+    for (const { key, value, headers, offset } of records) {
+      const sentOffset = { key: sentOffsetName, value: asciiBytes(String(offset)) };
+      if (areDead) builder.append(nowMs, key, emptyBytes, [sentOffset]).markLast(recordMark.receipt);
+      else builder.append(nowMs, key, value, [...headers, sentOffset]);
+    }
+    return builder.build(host.checksum);
+  }
+}

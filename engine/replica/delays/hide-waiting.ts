@@ -1,0 +1,93 @@
+import type { Checksum } from '../../base/codec.ts';
+import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
+import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import { writeInt32 } from '../../protocol/records/big-endian.ts';
+import { controlRecordType, endTxnMarkerValue } from '../../protocol/records/control-records.ts';
+import { delayMarks, hasDelayMark, recordMark } from '../../protocol/records/delay-marks.ts';
+import { RecordCursor } from '../../protocol/records/record-cursor.ts';
+import { walkStored } from '../../protocol/records/split-batches.ts';
+
+const cursor = new RecordCursor();
+/** The header of the batch that is being changed. */
+const header = new Uint8Array(batchHeaderBytes);
+
+/**
+ * Makes of whole batches, read from `fetchOffset` on, what a consumer gets: hidden records leave gaps, as in a compacted
+ * log. Works in place, and returns the new length, which is never 0.
+ */
+export function hideWaiting(bytes: Uint8Array, fetchOffset: number, checksum: Checksum): number {
+  const walk = walkStored(bytes);
+  let to = 0;
+  let isLastHidden = false;
+  while (walk.next()) {
+    const { at, sizeBytes } = walk;
+    // A damaged batch must not get a good checksum: the consumer is to notice it.
+    if (hasDelayMark(bytes, at) && view.isIntactBatch(bytes, at, at + sizeBytes, checksum)) {
+      const end = copyPlain(bytes, at, to, fetchOffset, checksum);
+      isLastHidden = end === to;
+      to = end;
+    } else {
+      if (to !== at) bytes.copyWithin(to, at, at + sizeBytes);
+      isLastHidden = false;
+      to += sizeBytes;
+    }
+  }
+  if (!isLastHidden) return to;
+  const stop = placeholder(checksum);
+  // Only a batch that the cleaner has emptied leaves less room than that; it hides nothing.
+  const last = to + stop.length <= bytes.length ? stop : emptied(checksum);
+  bytes.set(last, to);
+  return to + last.length;
+}
+
+/** Moves the batch at `at` to `to`, without its hidden records and its marks. Returns its end: `to` if nothing is left. */
+function copyPlain(bytes: Uint8Array, at: number, to: number, fetchOffset: number, checksum: Checksum): number {
+  const attributes = view.batchAttributesOf(bytes, at);
+  let end = to + view.batchSizeBytes(bytes, at);
+  header.set(bytes.subarray(at, at + batchHeaderBytes));
+  if ((attributes & batchAttributes.hides) === 0 && view.batchRecordCount(bytes, at) > 0) {
+    bytes.copyWithin(to, at, at + end - to);
+  } else {
+    let [count, lastDelta] = [0, 0];
+    end = to + batchHeaderBytes;
+    cursor.openBatch(bytes, at);
+    while (cursor.next()) {
+      if (cursor.attributes !== recordMark.plain || cursor.offset < fetchOffset) continue;
+      bytes.copyWithin(end, cursor.recordAt, cursor.recordEnd);
+      end += cursor.recordEnd - cursor.recordAt;
+      count++;
+      lastDelta = cursor.offsetDelta;
+    }
+    if (count === 0) return to;
+    bytes.set(header, to);
+    writeInt32(bytes, to + batchLayout.batchLength, end - to - logOverheadBytes);
+    // Hidden records at the end are passed by the next fetch, which some clients need to move their position.
+    writeInt32(bytes, to + batchLayout.lastOffsetDelta, lastDelta);
+    writeInt32(bytes, to + batchLayout.recordCount, count);
+  }
+  view.setBatchAttributes(bytes, to, attributes & ~delayMarks);
+  view.sealBatch(bytes, to, checksum);
+  return end;
+}
+
+/**
+ * Stands at the last offset of the batch in `header`, so that the consumer's position passes it. It is the marker of no
+ * transaction: every client skips markers, while librdkafka takes an answer with only empty batches for a record that
+ * is too large.
+ */
+function placeholder(checksum: Checksum): Uint8Array {
+  const baseOffset = view.batchLastOffset(header, 0);
+  const partitionLeaderEpoch = view.batchPartitionLeaderEpoch(header, 0);
+  return new BatchBuilder({ baseOffset, partitionLeaderEpoch, isControl: true })
+    .appendControl(view.batchMaxTimestamp(header, 0), controlRecordType.commit, endTxnMarkerValue(0))
+    .build(checksum);
+}
+
+function emptied(checksum: Checksum): Uint8Array {
+  view.setBatchAttributes(header, 0, view.batchAttributesOf(header, 0) & ~delayMarks);
+  writeInt32(header, batchLayout.batchLength, batchHeaderBytes - logOverheadBytes);
+  writeInt32(header, batchLayout.recordCount, 0);
+  view.sealBatch(header, 0, checksum);
+  return header;
+}

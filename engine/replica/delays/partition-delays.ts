@@ -1,0 +1,241 @@
+import type { Timer } from '../../base/clock.ts';
+import { LogError } from '../../log/log-error.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import { walkStored } from '../../protocol/records/split-batches.ts';
+import type { ReplicaHost } from '../host.ts';
+import { encodeDelayState } from './delay-file.ts';
+import { DelayState } from './delay-state.ts';
+import type { DelayTarget, OwnAppends } from './delay-target.ts';
+import { Deliveries } from './deliveries.ts';
+import { hideWaiting } from './hide-waiting.ts';
+import { rowBytes } from './waiting-index.ts';
+
+/** One step of replay; other work comes between two. */
+const readBytes = 1024 * 1024;
+/** A checkpoint is written after so much was replayed, and not before that is a multiple of its own size. */
+const checkpointAfterBytes = 64 * 1024 * 1024;
+const checkpointShare = 4;
+const failurePauseMs = 1000;
+
+/**
+ * The delayed records of one replica (docs/decisions/0037). It replays the committed log into a `DelayState`, keeps the
+ * part of the log that is still needed, and has due records delivered while this node leads.
+ */
+export class PartitionDelays {
+  private readonly target: DelayTarget;
+  private readonly queue: OwnAppends;
+  private readonly host: ReplicaHost;
+  private state: DelayState;
+  private timer: Timer | undefined;
+  /** The read that is under way. Its result counts only if it is still this one. */
+  private reading: object | null = null;
+  private isClosed = false;
+  /** The epoch in which this node leads, and the end of the log when it began to; -1 for a follower. */
+  private ledEpoch = -1;
+  private ledFromOffset = 0;
+  private deliveries: Deliveries[] = [];
+  /** Waiting records that were appended here and are not replayed yet. */
+  private admittedCount = 0;
+  /** The log that was given a checkpoint last, and what was replayed since. */
+  private savedLog: PartitionLog | null = null;
+  private unsavedBytes = 0;
+  private isSaving = false;
+
+  /** Without a `state`, the log is open and has no marks below its high watermark. */
+  constructor(target: DelayTarget, queue: OwnAppends, host: ReplicaHost, state?: DelayState) {
+    this.target = target;
+    this.queue = queue;
+    this.host = host;
+    this.state = state ?? new DelayState(target.log.highWatermark);
+    this.logChanged();
+  }
+
+  /** Records that wait for their time, or for their dead-letter topic. */
+  get waitingCount(): number {
+    return this.state.count;
+  }
+
+  /** Whether the log may be closed: nothing would be late for it. */
+  get isIdle(): boolean {
+    const { hasLog, isOnline } = this.target;
+    if (!hasLog || !isOnline) return true;
+    return this.state.count === 0 && this.state.nextOffset >= this.target.log.logEndOffset;
+  }
+
+  /** Makes the first `lengthBytes` of `bytes` what a consumer gets, and returns their new length. */
+  hide(bytes: Uint8Array, lengthBytes: number, fetchOffset: number): number {
+    return hideWaiting(bytes.subarray(0, lengthBytes), fetchOffset, this.host.checksum);
+  }
+
+  /** Counts records that are about to be appended. Returns why they may not be, or null. */
+  admit(count: number): string | null {
+    const most = this.target.validation.delays?.maxRecords ?? Number.POSITIVE_INFINITY;
+    const known = this.state.count + this.admittedCount;
+    if (known + count > most) {
+      return `${this.target.name} has ${known} waiting records, and millrace.delayed.max.records is ${most}.`;
+    }
+    this.admittedCount += count;
+    return null;
+  }
+
+  /** The log is open, has grown or was moved, or the leader has changed. */
+  logChanged(): void {
+    if (!this.target.hasLog) return;
+    this.target.log.keepFrom(this.state.neededOffset);
+    this.lookAfter(0);
+  }
+
+  logCut(): void {
+    this.reading = null;
+    // Only an unclean election cuts committed records away.
+    if (this.target.log.logEndOffset < this.state.nextOffset) this.beginAnew();
+    this.logChanged();
+  }
+
+  /** The log is about to be closed. */
+  close(): void {
+    this.isClosed = true;
+    this.timer?.cancel();
+    this.stopDelivering();
+    if (this.unsavedBytes > 0) this.save();
+  }
+
+  private lookAfter(delayMs: number): void {
+    if (this.timer !== undefined || this.reading !== null || this.isClosed) return;
+    this.timer = this.host.clock.schedule(delayMs, () => {
+      this.timer = undefined;
+      this.advance();
+      if (this.isRunning && this.state.nextOffset < this.target.log.highWatermark) this.read(readBytes);
+    });
+  }
+
+  private get isRunning(): boolean {
+    return !this.isClosed && this.target.isOnline;
+  }
+
+  /** Does what follows from the state as it is now. */
+  private advance(): void {
+    const { target, state } = this;
+    const epoch = this.isRunning && target.role === 'leader' ? target.leaderEpoch : -1;
+    if (epoch !== this.ledEpoch) this.stopDelivering();
+    if (!this.isRunning) return;
+    const { log } = target;
+    state.forgetBelow(log.logStartOffset);
+    log.keepFrom(state.neededOffset);
+    if (epoch < 0 || state.nextOffset >= log.nextOffset) this.admittedCount = 0;
+    if (epoch !== this.ledEpoch) {
+      this.ledEpoch = epoch;
+      this.ledFromOffset = log.nextOffset;
+    }
+    // What an earlier leader has delivered may lie above the high watermark.
+    if (epoch >= 0 && this.deliveries.length === 0 && state.nextOffset >= this.ledFromOffset) this.beginDelivering();
+    const dueBytes = Math.max(checkpointAfterBytes, checkpointShare * state.count * rowBytes);
+    // The file also says that the log has marks, in case the topic loses its key.
+    const hasFile = log.hadDelayFile || this.savedLog === log;
+    if (!this.isSaving && (!hasFile || this.unsavedBytes > dueBytes)) this.save();
+    for (const deliveries of this.deliveries) deliveries.look();
+  }
+
+  private beginDelivering(): void {
+    const { target, queue, host, state } = this;
+    const common = { target, queue, host, misled: () => this.misled() };
+    this.deliveries = [
+      new Deliveries({ ...common, index: state.waiting, areDead: false }),
+      new Deliveries({ ...common, index: state.dead, areDead: true }),
+    ];
+  }
+
+  private stopDelivering(): void {
+    for (const deliveries of this.deliveries) deliveries.stop();
+    this.deliveries = [];
+    this.ledEpoch = -1;
+  }
+
+  private misled(): void {
+    this.host.clientLog.error({ partition: this.target.name }, 'a waiting record has changed; the log is read again');
+    this.beginAnew();
+    this.timer?.cancel();
+    this.timer = undefined;
+    this.lookAfter(failurePauseMs);
+  }
+
+  private beginAnew(): void {
+    const { log } = this.target;
+    this.stopDelivering();
+    this.reading = null;
+    this.unsavedBytes = Number.POSITIVE_INFINITY;
+    this.state = new DelayState(log.logStartOffset);
+    log.keepFrom(this.state.neededOffset);
+  }
+
+  private read(bytes: number): void {
+    const { log } = this.target;
+    const { highWatermark } = log;
+    const reading = {};
+    this.reading = reading;
+    const isOver = (error: Error | null): boolean => {
+      if (this.reading !== reading || !this.isRunning) return true;
+      if (error !== null) this.readFailed(error);
+      return error !== null;
+    };
+    log.locate(this.state.nextOffset, bytes, highWatermark, true, (error, location) => {
+      if (isOver(error)) return;
+      if (location.status !== 'found') {
+        // The cleaner has left nothing up to there. A log that begins later by now is noticed by `advance`.
+        if (location.status === 'empty') this.state.forgetBelow(Math.min(highWatermark, log.logEndOffset));
+        this.readEnded(true);
+        return;
+      }
+      const batches = new Uint8Array(location.lengthBytes);
+      log.readInto(location, batches, (readError, { lengthBytes, requiredBytes }) => {
+        if (isOver(readError)) return;
+        if (requiredBytes > batches.length) this.read(requiredBytes);
+        else {
+          this.replay(batches.subarray(0, lengthBytes));
+          this.readEnded(lengthBytes > 0 || log.highWatermark > highWatermark);
+        }
+      });
+    });
+  }
+
+  private replay(batches: Uint8Array): void {
+    const { state, host, target } = this;
+    const walk = walkStored(batches);
+    while (walk.next()) {
+      const offset = state.nextOffset;
+      const added = state.replay(batches, walk.at, host.checksum);
+      if (added < 0) host.logger.error({ partition: target.name, offset }, 'a batch with delayed records is damaged');
+      else this.admittedCount = Math.max(0, this.admittedCount - added);
+    }
+    this.unsavedBytes += batches.length;
+  }
+
+  private readEnded(mayGoOn: boolean): void {
+    this.reading = null;
+    this.advance();
+    if (mayGoOn && this.isRunning && this.state.nextOffset < this.target.log.highWatermark) this.lookAfter(0);
+  }
+
+  private readFailed(error: Error): void {
+    this.reading = null;
+    const isReplaced = error instanceof LogError && (error.reason === 'gone' || error.reason === 'closed');
+    if (!isReplaced)
+      this.host.clientLog.warn({ err: error, partition: this.target.name }, 'delayed records cannot be read');
+    this.lookAfter(isReplaced ? 1 : failurePauseMs);
+  }
+
+  private save(): void {
+    const { log, name } = this.target;
+    // A log without records may have no directory.
+    if (log.sizeBytes === 0) return;
+    const bytes = encodeDelayState(this.state, log.epochForOffset(this.state.nextOffset - 1), this.host.checksum);
+    this.savedLog = log;
+    this.unsavedBytes = 0;
+    this.isSaving = true;
+    log.writeDelayFile(bytes, (error) => {
+      this.isSaving = false;
+      if (error === null || !this.isRunning) return;
+      this.host.logger.warn({ err: error, partition: name }, 'the checkpoint of delayed records was not written');
+    });
+  }
+}

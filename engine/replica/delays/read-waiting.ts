@@ -1,0 +1,72 @@
+import type { Checksum } from '../../base/codec.ts';
+import { eachAtOnce } from '../../log/continuation.ts';
+import { type Finished, LogError } from '../../log/log-error.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
+import { writeInt32 } from '../../protocol/records/big-endian.ts';
+import { contentOf, type RecordContent } from '../../protocol/records/delay-marks.ts';
+import { RecordCursor } from '../../protocol/records/record-cursor.ts';
+import type { WaitingRecord } from './waiting-index.ts';
+
+export interface DueRecord extends RecordContent {
+  /** Where it has waited. */
+  readonly offset: number;
+}
+
+const readsAtOnce = 16;
+/** Records of one batch with no more than this between them are read together. */
+const mostGapBytes = 1024;
+
+const cursor = new RecordCursor();
+const headerOfOne = new Uint8Array(batchHeaderBytes);
+writeInt32(headerOfOne, batchLayout.recordCount, 1);
+
+/** Reads records without the rest of their batches, in the order given. LogError `corrupt`: one is not what it was. */
+export function readWaiting(
+  log: PartitionLog,
+  records: readonly WaitingRecord[],
+  checksum: Checksum,
+  done: (error: Error | null, read: DueRecord[]) => void,
+): void {
+  const contents = new Map<WaitingRecord, DueRecord>();
+  const readRun = (run: readonly WaitingRecord[], next: Finished): void => {
+    const { offset, positionBytes: fromBytes } = run[0];
+    const bytes = new Uint8Array(endOf(run.at(-1)!) - fromBytes);
+    const take: Finished = (error) => {
+      if (error !== null) return next(error);
+      for (const record of run) {
+        const [start, end] = [record.positionBytes - fromBytes, endOf(record) - fromBytes];
+        cursor.openRecords(headerOfOne, 0, bytes, start, end);
+        if (checksum.crc32c(bytes, 0, start, end) !== record.crc || !cursor.next()) {
+          return next(new LogError('corrupt', `${log.directory}: the waiting record at ${record.offset} has changed`));
+        }
+        contents.set(record, { offset: record.offset, ...contentOf(cursor) });
+      }
+      return next(null);
+    };
+    // Offsets at which batches begin are often known without a search.
+    const from = run[0].batchOffset >= log.logStartOffset ? run[0].batchOffset : offset;
+    log.locate(from, batchHeaderBytes, log.logEndOffset, false, (error, location) => {
+      if (error !== null) next(error);
+      else if (location.status !== 'found') next(new LogError('gone', `${log.directory}: offset ${offset} is deleted`));
+      else log.readPart(location, fromBytes, bytes, take);
+    });
+  };
+  eachAtOnce(runsOf(records), readsAtOnce, readRun, (error) => {
+    done(error, error === null ? records.map((record) => contents.get(record)!) : []);
+  });
+}
+
+const endOf = ({ positionBytes, sizeBytes }: WaitingRecord): number => positionBytes + sizeBytes;
+
+function runsOf(records: readonly WaitingRecord[]): WaitingRecord[][] {
+  const runs: WaitingRecord[][] = [];
+  let before: WaitingRecord | undefined;
+  for (const record of records.toSorted((a, b) => a.offset - b.offset)) {
+    if (before?.batchOffset === record.batchOffset && record.positionBytes - endOf(before) <= mostGapBytes) {
+      runs.at(-1)!.push(record);
+    } else runs.push([record]);
+    before = record;
+  }
+  return runs;
+}

@@ -1,0 +1,227 @@
+import { assert } from '../../base/assert.ts';
+
+/** Where a waiting record lies, and when it is due. */
+export interface WaitingRecord {
+  readonly offset: number;
+  readonly dueMs: number;
+  /** The base offset of its batch, and its place and size in that batch. */
+  readonly batchOffset: number;
+  readonly positionBytes: number;
+  readonly sizeBytes: number;
+  /** CRC-32C of its bytes, which are read without their batch. */
+  readonly crc: number;
+}
+
+export const rowBytes = 32;
+/** A row has two doubles, then four words. */
+const doubles = { perRow: 4, offset: 0, dueMs: 1 } as const;
+const words = { perRow: 8, offsetDelta: 4, positionBytes: 5, sizeBytes: 6, crc: 7 } as const;
+
+/** `undecided`: its transaction is open. `taken`: it is being delivered, and the log does not say so yet. */
+const status = { undecided: 0, queued: 1, taken: 2, settled: 3 } as const;
+
+const leastRows = 16;
+
+/**
+ * The waiting records of one log, without an object for each: rows in the order of their offsets, and a heap of rows by
+ * time. Settled rows stay until the room is full, or three quarters of it are not needed.
+ */
+export class WaitingIndex {
+  private doubles = new Float64Array(0);
+  private words = new Uint32Array(0);
+  private statuses = new Uint8Array(0);
+  private heap = new Uint32Array(0);
+  private heapSize = 0;
+  private rowCount = 0;
+  /** All rows before it are settled. */
+  private firstRow = 0;
+  /** Records that are not settled. */
+  count = 0;
+
+  /** Of the first record that is not settled; Infinity if all are. */
+  get firstOffset(): number {
+    while (this.firstRow < this.rowCount && this.statuses[this.firstRow] === status.settled) this.firstRow++;
+    return this.firstRow < this.rowCount ? this.offsetOf(this.firstRow) : Number.POSITIVE_INFINITY;
+  }
+
+  /** When the next record is due; Infinity for never. */
+  get nextDueMs(): number {
+    while (this.heapSize > 0 && this.statuses[this.heap[0]] !== status.queued) this.pop();
+    return this.heapSize > 0 ? this.dueOf(this.heap[0]) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Its offset is above all others. It is not due before `release`. */
+  add(record: WaitingRecord): void {
+    assert(this.rowCount === 0 || record.offset > this.offsetOf(this.rowCount - 1), 'waiting records come in order');
+    if (this.rowCount === this.statuses.length) this.repack();
+    const row = this.rowCount++;
+    this.doubles[row * doubles.perRow + doubles.offset] = record.offset;
+    this.doubles[row * doubles.perRow + doubles.dueMs] = record.dueMs;
+    const at = row * words.perRow;
+    this.words[at + words.offsetDelta] = record.offset - record.batchOffset;
+    this.words[at + words.positionBytes] = record.positionBytes;
+    this.words[at + words.sizeBytes] = record.sizeBytes;
+    this.words[at + words.crc] = record.crc;
+    this.statuses[row] = status.undecided;
+    this.count++;
+  }
+
+  /** The undecided records from one offset up to another, which is included, may be delivered. */
+  release(fromOffset: number, lastOffset: number): void {
+    for (let row = this.rowAt(fromOffset); row < this.rowCount && this.offsetOf(row) <= lastOffset; row++) {
+      if (this.statuses[row] === status.undecided) this.push(row);
+    }
+  }
+
+  /** The records from one offset up to another, which is included, wait no more. */
+  settle(fromOffset: number, lastOffset: number): void {
+    if (lastOffset < this.firstOffset) return;
+    for (let row = this.rowAt(fromOffset); row < this.rowCount && this.offsetOf(row) <= lastOffset; row++) {
+      if (this.statuses[row] !== status.settled) this.count--;
+      this.statuses[row] = status.settled;
+    }
+    if (this.statuses.length > leastRows && this.count * 4 < this.statuses.length) this.repack();
+  }
+
+  /** Due records by time, then by offset: up to the limits, but at least one if one is due. */
+  takeDue(nowMs: number, mostRecords: number, mostBytes: number, extraBytes: number): WaitingRecord[] {
+    const taken: WaitingRecord[] = [];
+    let bytes = 0;
+    while (taken.length < mostRecords && this.nextDueMs <= nowMs) {
+      const row = this.heap[0];
+      const record = this.recordOf(row);
+      bytes += record.sizeBytes + extraBytes;
+      if (bytes > mostBytes && taken.length > 0) break;
+      this.pop();
+      this.statuses[row] = status.taken;
+      taken.push(record);
+    }
+    return taken;
+  }
+
+  /** These were taken but not delivered. */
+  putBack(records: readonly WaitingRecord[]): void {
+    for (const { offset } of records) {
+      const row = this.rowOf(offset);
+      if (row >= 0 && this.statuses[row] === status.taken) this.push(row);
+    }
+  }
+
+  /** All that was taken, and is not settled, is due again. */
+  putAllBack(): void {
+    for (let row = this.firstRow; row < this.rowCount; row++) if (this.statuses[row] === status.taken) this.push(row);
+  }
+
+  has(offset: number): boolean {
+    const row = this.rowOf(offset);
+    return row >= 0 && this.statuses[row] !== status.settled;
+  }
+
+  /** Writes the rows that are not settled: `count` times `rowBytes`. */
+  writeRows(target: Uint8Array): void {
+    const rows = new Uint8Array(this.words.buffer);
+    let to = 0;
+    for (let row = this.firstRow; row < this.rowCount; row++) {
+      const from = row;
+      while (row < this.rowCount && this.statuses[row] !== status.settled) row++;
+      if (row > from) target.set(rows.subarray(from * rowBytes, row * rowBytes), to);
+      to += (row - from) * rowBytes;
+    }
+  }
+
+  /** Begins with what `writeRows` has written. All records are undecided. */
+  readRows(rows: Uint8Array): void {
+    assert(this.rowCount === 0, 'rows are read into an empty index');
+    this.count = rows.length / rowBytes;
+    this.allocate(this.count);
+    new Uint8Array(this.words.buffer).set(rows);
+    this.rowCount = this.count;
+  }
+
+  private recordOf(row: number): WaitingRecord {
+    const at = row * words.perRow;
+    const offset = this.offsetOf(row);
+    return {
+      offset,
+      dueMs: this.dueOf(row),
+      batchOffset: offset - this.words[at + words.offsetDelta],
+      positionBytes: this.words[at + words.positionBytes],
+      sizeBytes: this.words[at + words.sizeBytes],
+      crc: this.words[at + words.crc],
+    };
+  }
+
+  private offsetOf(row: number): number {
+    return this.doubles[row * doubles.perRow + doubles.offset];
+  }
+
+  private dueOf(row: number): number {
+    return this.doubles[row * doubles.perRow + doubles.dueMs];
+  }
+
+  /** The first row at or after the offset. */
+  private rowAt(offset: number): number {
+    let [low, high] = [this.firstRow, this.rowCount];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.offsetOf(middle) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  private rowOf(offset: number): number {
+    const row = this.rowAt(offset);
+    return row < this.rowCount && this.offsetOf(row) === offset ? row : -1;
+  }
+
+  private allocate(rows: number): void {
+    this.doubles = new Float64Array(rows * doubles.perRow);
+    this.words = new Uint32Array(this.doubles.buffer);
+    this.statuses = new Uint8Array(rows);
+    this.heap = new Uint32Array(rows);
+  }
+
+  /** Drops the settled rows, and makes room for as many rows again as are left. */
+  private repack(): void {
+    const { words: oldWords, statuses, firstRow, rowCount } = this;
+    this.allocate(Math.max(leastRows, 2 * this.count));
+    this.firstRow = this.rowCount = this.heapSize = 0;
+    for (let from = firstRow; from < rowCount; from++) {
+      if (statuses[from] === status.settled) continue;
+      const row = this.rowCount++;
+      for (let word = 0; word < words.perRow; word++) {
+        this.words[row * words.perRow + word] = oldWords[from * words.perRow + word];
+      }
+      if (statuses[from] === status.queued) this.push(row);
+      else this.statuses[row] = statuses[from];
+    }
+  }
+
+  private isBefore(row: number, other: number): boolean {
+    const difference = this.dueOf(row) - this.dueOf(other);
+    return difference < 0 || (difference === 0 && row < other);
+  }
+
+  private push(row: number): void {
+    const { heap } = this;
+    this.statuses[row] = status.queued;
+    let at = this.heapSize++;
+    for (; at > 0 && this.isBefore(row, heap[(at - 1) >> 1]); at = (at - 1) >> 1) heap[at] = heap[(at - 1) >> 1];
+    heap[at] = row;
+  }
+
+  private pop(): void {
+    const { heap } = this;
+    const size = --this.heapSize;
+    const last = heap[size];
+    let at = 0;
+    for (let child = 1; child < size; child = 2 * at + 1) {
+      if (child + 1 < size && this.isBefore(heap[child + 1], heap[child])) child++;
+      if (!this.isBefore(heap[child], last)) break;
+      heap[at] = heap[child];
+      at = child;
+    }
+    heap[at] = last;
+  }
+}

@@ -1,0 +1,205 @@
+/** Delayed records on replicas in memory, by a clock that the test moves. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { delayFileName } from '#engine/log/file-names.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
+import {
+  delayedBatch,
+  type SampleRecord,
+  type SeenRecord,
+  seenIn,
+} from '../../../../support/samples/delayed-batches.ts';
+import {
+  clusterTopic,
+  ReplicaCluster,
+  type ReplicaClusterOptions,
+} from '../../../../support/worlds/replica-cluster.ts';
+
+async function start(configs: Record<string, string> = {}, options: ReplicaClusterOptions = {}) {
+  const topicConfigs = new Map(Object.entries({ 'millrace.delayed.delivery': 'true', ...configs }));
+  const properties = new Map([
+    ['log.initial.task.delay.ms', '100'],
+    ['log.retention.check.interval.ms', '200'],
+    ['log.cleaner.backoff.ms', '200'],
+  ]);
+  const cluster = await ReplicaCluster.start({ partitions: 1, shards: 1, topicConfigs, properties, ...options });
+  const leader = (): number => cluster.state(0).leader;
+  const partition = (id = leader()) => cluster.nodes.get(id)!.partition(clusterTopic, 0);
+  const send = async (records: readonly SampleRecord[], batch: BatchOptions = {}) =>
+    (await cluster.produceAndWait(leader(), 0, delayedBatch(records, cluster.clock.wallMs(), batch)))!;
+  /** All that a consumer gets from a replica now. */
+  const read = async (id = leader()): Promise<SeenRecord[]> => {
+    const seen: SeenRecord[] = [];
+    for (let offset = partition(id).log.logStartOffset; offset < partition(id).log.highWatermark; ) {
+      const fetched = seenIn((await cluster.fetchAndWait(id, 0, offset, '')).records!, offset);
+      seen.push(...fetched.records);
+      offset = fetched.nextOffset;
+    }
+    return seen;
+  };
+  const values = async (id = leader()) => (await read(id)).map(({ value }) => value.trim());
+  const fill = async (count: number, key = 'filler'): Promise<void> => {
+    for (let left = count; left > 0; left--) await send([{ key, value: key.padEnd(400) }]);
+  };
+  const files = (id: number) => Object.keys(cluster.disks.get(id)!.contents());
+  return { cluster, topicConfigs, leader, partition, send, read, values, fill, files };
+}
+
+test('a record comes at its time with the offset that its producer was told, once, from every replica', async () => {
+  const { cluster, send, read, values, partition } = await start();
+  const producer = { producerId: 1n, producerEpoch: 0, baseSequence: 0 };
+  const records = [{ value: 'late', afterMs: 600 }, { value: 'now' }, { value: 'soon', afterMs: 300 }];
+  const sentMs = cluster.clock.wallMs();
+  assert.deepEqual(await send(records, producer), { errorCode: 0, baseOffset: 0 });
+  assert.deepEqual(await send(records, producer), { errorCode: 0, baseOffset: 0 });
+  await cluster.run(200, 5);
+  assert.deepEqual(await values(), ['now']);
+  await cluster.until(() => partition().log.highWatermark === 5, 'both are delivered');
+  const [, soon, late] = await read();
+  for (const [record, offset, afterMs] of [[soon!, 2, 300] as const, [late!, 0, 600] as const]) {
+    const dueMs = record.timestampMs;
+    assert.ok(dueMs >= sentMs + afterMs && dueMs < sentMs + afterMs + 10);
+    const added = [`sent-timestamp=${sentMs}`, `deliver-at=${dueMs}`, `sent-offset=${offset}`];
+    assert.deepEqual(
+      record.headers,
+      added.map((header) => `millrace.${header}`),
+    );
+  }
+  await cluster.run(700, 5);
+  for (const id of [1, 2, 3]) assert.deepEqual(await values(id), ['now', 'soon', 'late']);
+});
+
+test('whenever the leader dies around the time of a record, the next one delivers it once', async () => {
+  for (let earlyMs = -1; earlyMs < 5; earlyMs++) {
+    const { cluster, send, values, partition } = await start({}, { seed: 10 + earlyMs, diskMs: 1 });
+    const dueMs = cluster.clock.wallMs() + 100;
+    await send([{ value: 'a', headers: [['millrace.deliver-at', String(dueMs)]] }]);
+    await cluster.run(dueMs - cluster.clock.wallMs() + earlyMs);
+    cluster.kill(1);
+    cluster.fence(1);
+    await cluster.run(20);
+    await cluster.until(() => partition().delays!.waitingCount === 0 && partition().log.highWatermark > 1, 'delivered');
+    await cluster.run(50, 5);
+    assert.deepEqual([await values(), partition().log.logEndOffset], [['a'], 2]);
+  }
+});
+
+test('retention stops at a waiting record on all replicas, and goes on after it', async () => {
+  const { cluster, send, values, fill, partition } = await start({
+    'internal.segment.bytes': '1000',
+    'retention.bytes': '1500',
+  });
+  await fill(4);
+  await send([{ value: 'kept', afterMs: 1000 }]);
+  await fill(10);
+  await cluster.run(600);
+  for (const id of [1, 2, 3]) assert.equal(partition(id).log.logStartOffset, 4);
+  await cluster.until(() => partition().log.logStartOffset > 4, 'retention goes on');
+  assert.equal((await values()).at(-1), 'kept');
+});
+
+test('DeleteRecords cancels the waiting records before its offset, which makes room below the limit', async () => {
+  const { cluster, send, values, partition } = await start({ 'millrace.delayed.max.records': '3' }, { nodes: 1 });
+  const waits = (value: string): SampleRecord => ({ value, afterMs: 200 });
+  assert.equal((await send(['a', 'b', 'c'].map(waits))).errorCode, 0);
+  assert.equal((await send([waits('refused')])).errorCode, errorCode.POLICY_VIOLATION);
+  assert.equal((await send([{ value: 'plain' }])).errorCode, 0);
+  partition().deleteRecordsBefore(2, 1000, () => {});
+  await cluster.run(5);
+  assert.equal((await send([waits('d')])).errorCode, 0);
+  await cluster.run(300, 5);
+  assert.deepEqual(await values(), ['plain', 'c', 'd']);
+});
+
+test('compaction keeps a waiting record, and a follower that misses its copy does not deliver it again', async () => {
+  const configs = {
+    'internal.segment.bytes': '1000',
+    'cleanup.policy': 'compact',
+    'min.cleanable.dirty.ratio': '0.01',
+  };
+  const { cluster, send, values, fill, partition } = await start(configs);
+  await send([{ key: 'k', value: 'stale', afterMs: 1500 }]);
+  await send([{ key: 'k', value: 'first' }]);
+  await fill(6);
+  await cluster.run(600);
+  assert.equal(partition(2).delays!.waitingCount, 1);
+  cluster.kill(2);
+  cluster.fence(2);
+  await cluster.until(() => partition().delays!.waitingCount === 0, 'delivered');
+  assert.equal((await values()).at(-1), 'stale');
+  await send([{ key: 'k', value: 'newest' }]);
+  await fill(6);
+  await cluster.until(() => partition().log.cleanedOffset > 11, 'the copy is cleaned away');
+  await cluster.restart(2);
+  await cluster.until(() => cluster.state(0).isr.includes(2), 'in sync');
+  cluster.controller.reassign(cluster.controller.topics[0]!, 0, [2]);
+  cluster.publish();
+  await cluster.run(300, 5);
+  const ofKey = (await values()).filter((value) => value !== 'filler');
+  assert.deepEqual([partition().role, ofKey.at(-1), ofKey.includes('stale')], ['leader', 'newest', false]);
+});
+
+test('without the key, what waits is still delivered once, also by a new replica, and new records do not wait', async () => {
+  const { cluster, topicConfigs, send, values, files, partition } = await start({}, { nodes: 2 });
+  cluster.kill(2);
+  cluster.fence(2);
+  await cluster.run(20);
+  await send([{ value: 'before', afterMs: 10_000 }]);
+  await cluster.run(20);
+  assert.ok(files(1).some((name) => name.endsWith(delayFileName)));
+  topicConfigs.clear();
+  cluster.kill(1);
+  cluster.fence(1);
+  await cluster.restart(1);
+  await cluster.restart(2);
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'in sync');
+  assert.equal(partition().validation.delays, undefined);
+  await send([{ value: 'after', afterMs: 5000 }]);
+  assert.deepEqual(await values(), ['after']);
+  cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
+  cluster.publish();
+  await cluster.run(10_000, 50);
+  for (const id of [1, 2]) assert.deepEqual(await values(id), ['after', 'before']);
+});
+
+test('a log that moves to another directory keeps its waiting records and its checkpoint', async () => {
+  const { cluster, send, values, files, partition } = await start({}, { nodes: 1, directories: 2, diskMs: 1 });
+  await send(Array.from({ length: 40 }, (_, index) => ({ value: `v${index}`, afterMs: 10 + 10 * index })));
+  const target = 1 - partition().logDirectory;
+  assert.equal(await cluster.moveLog(1, clusterTopic, 0, target), 0);
+  await cluster.until(() => !cluster.nodes.get(1)!.isMoving, 'moved');
+  await cluster.run(700, 2);
+  assert.deepEqual(
+    await values(),
+    Array.from({ length: 40 }, (_, index) => `v${index}`),
+  );
+  assert.ok(files(1).includes(`d${target}/${clusterTopic}-0/${delayFileName}`));
+});
+
+test('a start reads only what came after the checkpoint, and the whole log if that is damaged', async () => {
+  for (const isDamaged of [false, true]) {
+    const { cluster, send, values, fill, partition } = await start({}, { nodes: 1 });
+    await send([{ value: 'a', afterMs: 400 }]);
+    await fill(3);
+    await cluster.run(5);
+    await cluster.finish(new Promise((resolve) => cluster.nodes.get(1)!.shards[0]!.close(resolve)));
+    const path = `${clusterTopic}-0/${delayFileName}`;
+    if (isDamaged) cluster.disks.get(1)!.replaceFile(path, new Uint8Array(100), () => {});
+    cluster.kill(1);
+    await cluster.restart(1);
+    // No time has passed, so nothing was replayed.
+    assert.equal(partition().delays!.waitingCount, isDamaged ? 0 : 1);
+    await cluster.run(500, 5);
+    assert.deepEqual((await values()).slice(3), ['a']);
+    const warnings = cluster.logger.lines.filter(({ message }) => message.includes('checkpoint of delayed records'));
+    assert.equal(warnings.length, isDamaged ? 1 : 0);
+  }
+});
+
+test('a topic without the key has nothing of all this', async () => {
+  const { send, values, files, partition } = await start({ 'millrace.delayed.delivery': 'false' }, { nodes: 2 });
+  await send([{ value: 'a', afterMs: 5000 }]);
+  assert.deepEqual([await values(), partition(1).delays, partition(2).delays], [['a'], null, null]);
+  assert.ok(!files(1).some((name) => name.endsWith(delayFileName)));
+});

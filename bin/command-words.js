@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 
 /** First words of `millrace` that are commands (cli/millrace.ts). `start` begins the command line of a node. */
 export const commandWords = new Set([
+  'apply',
   'certificate',
   'cluster',
   'completion',
@@ -9,6 +10,7 @@ export const commandWords = new Set([
   'consume',
   'dlq',
   'doctor',
+  'export',
   'gateway',
   'group',
   'help',

@@ -1,6 +1,5 @@
 /** `bin/kafka-acls.sh`: shows and changes access control lists. */
-import { createInterface } from 'node:readline/promises';
-import type { Readable, Writable } from 'node:stream';
+import type { Writable } from 'node:stream';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclAny } from '#engine/security/acl-codes.ts';
 import type { Client } from '../client/client.ts';
@@ -18,6 +17,7 @@ import {
 } from './acls/options.ts';
 import type { Command, Streams } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
+import { isConfirmed } from './kit/confirm.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from './kit/option-parser.ts';
@@ -90,21 +90,14 @@ async function remove(
       entries.length === 0
         ? `Are you sure you want to delete all ACLs for ${filter}`
         : `Are you sure you want to remove ACLs: \n ${texts(entries)}\n from ${filter}`;
-    if (!isForced && !(await isConfirmed(question, streams))) continue;
+    if (!isForced) {
+      streams.stdout.write(`${question}\n`);
+      if (!(await isConfirmed(streams.stdin))) continue;
+    }
     const filters = entries.length === 0 ? [filterOf(resource)] : entries.map((entry) => filterOf(resource, entry));
     const { filterResults } = await client.call(apiKey.DeleteAcls, { filters }, { controller: true });
     for (const { errorCode, errorMessage } of filterResults) refuseError(errorCode, 'DeleteAcls', errorMessage);
   }
-}
-
-async function isConfirmed(
-  question: string,
-  { stdin, stdout }: { stdin: Readable; stdout: Writable },
-): Promise<boolean> {
-  stdout.write(`${question}\n`);
-  const lines = createInterface({ input: stdin });
-  for await (const line of lines) return line.trim().toLowerCase() === 'y';
-  return false;
 }
 
 async function list(client: Client, options: ParsedOptions, stdout: Writable): Promise<void> {

@@ -7,6 +7,7 @@ import { addCompletion } from './millrace/completion.ts';
 import { addConfig } from './millrace/config.ts';
 import { addConsume } from './millrace/consume.ts';
 import { Context, wholeNumber } from './millrace/context.ts';
+import { addDeclare } from './millrace/declare.ts';
 import { addDlq } from './millrace/dlq.ts';
 import { addDoctor } from './millrace/doctor.ts';
 import { addExamples } from './millrace/examples.ts';
@@ -58,6 +59,7 @@ export function makeProgram(context: Context): Commander {
     addGroup,
     addDlq,
     addConfig,
+    addDeclare,
     addCertificate,
     addDoctor,
     addGateway,

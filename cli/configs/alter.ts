@@ -1,9 +1,10 @@
 import type { Client } from '../../client/client.ts';
+import { addressQuotaNames, quotaNames } from '../../client/quotas.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
 import { changeCredentials, mechanismNames } from './credentials.ts';
 import { type Changes, type Entity, parseConfigs, type Task } from './options.ts';
-import { addressQuotaNames, alterQuotas, quotaNames } from './quotas.ts';
+import { alterQuotas } from './quotas.ts';
 import { alterResource, isResource } from './resources.ts';
 
 /** Throws CommandError. */

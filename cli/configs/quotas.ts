@@ -9,14 +9,6 @@ import { doubleText } from '../kit/double-text.ts';
 import { OptionError } from '../kit/option-parser.ts';
 import type { Changes, Entity, EntityType } from './options.ts';
 
-export const quotaNames: readonly string[] = [
-  'producer_byte_rate',
-  'consumer_byte_rate',
-  'request_percentage',
-  'controller_mutation_rate',
-];
-export const addressQuotaNames: readonly string[] = ['connection_creation_rate'];
-
 /** Types of entities as requests name them, and as the output does; in its order. */
 const kinds: readonly (readonly [type: EntityType, protocol: string, noun: string])[] = [
   ['users', 'user', 'user-principal'],

@@ -106,10 +106,13 @@ function tableLines(rows: readonly Row[]): string[] {
   );
 }
 
-/** Control characters in users' names would move the cursor of the terminal. */
 function cellText(cell: Row[string] | undefined): string {
   if (cell === null || cell === undefined) return '-';
-  const text = Array.isArray(cell) ? cell.join(',') : String(cell);
+  return printable(Array.isArray(cell) ? cell.join(',') : String(cell));
+}
+
+/** Control characters in users' names would move the cursor of the terminal. */
+export function printable(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is removed
   return stripVTControlCharacters(text).replace(/[\u0000-\u001f\u007f-\u009f]/g, '\u{fffd}');
 }

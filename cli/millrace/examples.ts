@@ -46,6 +46,8 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace dlq replay': ['millrace dlq replay dlq.billing 0:17 0:18', 'millrace dlq replay dlq.billing --all'],
   'millrace dlq purge': ['millrace dlq purge dlq.billing --replayed'],
   'millrace config': ['millrace config topic orders --set retention.ms=86400000', 'millrace config broker 1 --all'],
+  'millrace apply': ['millrace apply cluster.yaml --dry-run', 'millrace apply cluster.yaml teams/ --prune'],
+  'millrace export': ['millrace export --registry http://127.0.0.1:8081 > cluster.yaml'],
   'millrace certificate node': ['millrace certificate node broker1.example.com 10.0.0.1'],
   'millrace certificate client': ['millrace certificate client alice'],
   'millrace doctor': ['millrace doctor', 'millrace doctor broker1.example.com:9092 --command-config client.properties'],

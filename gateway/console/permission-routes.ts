@@ -1,9 +1,8 @@
+import { allRules } from '../../client/access-rules.ts';
 import type { Client } from '../../client/client.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { KafkaError } from '../../client/errors.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
-import { aclAny } from '../../engine/security/acl-codes.ts';
 import type { Route } from '../http/route.ts';
 import { namedRule } from '../shared/acl-names.ts';
 import type { ConsoleServices } from './services.ts';
@@ -17,21 +16,11 @@ export function permissionRoutes({ client }: ConsoleServices): Route[] {
       summary: 'All permissions, and whether resources without any are open to everybody',
       handle: async () => {
         const connected = await client();
-        const [rules, isOpen] = await Promise.all([rulesOf(connected), isOpenWithoutRule(connected)]);
-        return { hasAuthorizer: rules !== null, isOpenWithoutRule: isOpen, rules: rules ?? [] };
+        const [rules, isOpen] = await Promise.all([allRules(connected), isOpenWithoutRule(connected)]);
+        return { hasAuthorizer: rules !== null, isOpenWithoutRule: isOpen, rules: rules?.map(namedRule) ?? [] };
       },
     },
   ];
-}
-
-/** Null if the cluster has no authorizer. */
-async function rulesOf(client: Client): Promise<object[] | null> {
-  const all = { resourceTypeFilter: aclAny, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
-  const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
-  const answer = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
-  if (answer.errorCode === errorCode.SECURITY_DISABLED) return null;
-  refuseError(answer.errorCode, 'permissions', answer.errorMessage);
-  return answer.resources.flatMap(({ acls, ...resource }) => acls.map((acl) => namedRule({ ...resource, ...acl })));
 }
 
 const openWithoutRule = 'allow.everyone.if.no.acl.found';

@@ -1,5 +1,4 @@
-import { refuseError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { allQuotas, changeQuotas } from '../../client/quotas.ts';
 import { HttpError } from '../http/http-error.ts';
 import { WrittenNumber } from '../http/json-text.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
@@ -31,27 +30,15 @@ export function quotaRoutes({ client }: ConsoleServices): Route[] {
       method: 'GET',
       path,
       summary: 'Quotas of users, client ids and addresses',
-      handle: async () => {
-        const request = { components: [], strict: false };
-        const answer = await (await client()).call(apiKey.DescribeClientQuotas, request, { controller: true });
-        refuseError(answer.errorCode, 'quotas', answer.errorMessage);
-        return (answer.entries ?? []).map(({ entity, values }) => ({
-          entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
-          limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
-        }));
-      },
+      handle: async () => allQuotas(await client()),
     },
     withBody(changedQuota, {
       method: 'PUT',
       path,
       summary: 'Sets the limits of one entity. Those that are null are removed, and others stay',
       handle: async (call) => {
-        const { entity, limits } = await call.body();
-        const names = Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName }));
-        const ops = Object.entries(limits).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
-        const request = { entries: [{ entity: names, ops }] };
-        const answer = await (await client()).call(apiKey.AlterClientQuotas, request, { controller: true });
-        for (const each of answer.entries) refuseError(each.errorCode, 'quotas', each.errorMessage);
+        const change = await call.body();
+        await changeQuotas(await client(), [change]);
         return new Reply(204, null);
       },
     }),

@@ -11,3 +11,4 @@ import './beside-apache/group-commands.ts';
 import './beside-apache/performance-commands.ts';
 import './beside-apache/share-commands.ts';
 import './beside-apache/share-consumer.ts';
+import './beside-apache/declared-clusters.ts';

@@ -31,11 +31,11 @@ test('a file needs a program if it imports what skips tests without one, directl
     'clients/console',
     'clients/registry-clients',
     'chaos/chaos',
-    'clients/cluster',
+    'clients/mixed-nodes',
   ]) {
     assert.ok(needing.has(`test/${file}.test.ts`), file);
   }
-  for (const file of ['clients/kafkajs', 'crash/kill-nine', 'unit/tools/test/selection']) {
+  for (const file of ['clients/kafkajs', 'clients/cluster', 'crash/kill-nine', 'unit/tools/test/selection']) {
     assert.ok(!needing.has(`test/${file}.test.ts`), file);
   }
 });

@@ -1,0 +1,50 @@
+import { stringify } from 'yaml';
+import type { Kind } from './declared.ts';
+import { exportBrokers, exportGroups, planBrokers, planGroups } from './kinds/configs.ts';
+import { exportQuotas, planQuotas } from './kinds/quotas.ts';
+import { exportRules, planRules } from './kinds/rules.ts';
+import { exportSchemas, planSchemas } from './kinds/schemas.ts';
+import { exportTopics, planTopics } from './kinds/topics.ts';
+import { exportUsers, planUsers } from './kinds/users.ts';
+import type { Planning, Sources, Step } from './steps.ts';
+
+interface KindCalls {
+  plan(planning: Planning): Promise<Step[]>;
+  /** The section of a file; undefined if the cluster has no such things. */
+  export(sources: Sources): Promise<object | undefined>;
+}
+
+/** In the order of the work. ACLs come last, because a rule may take away what the other steps need. */
+const kinds: Readonly<Record<Kind, KindCalls>> = {
+  brokers: { plan: planBrokers, export: exportBrokers },
+  topics: { plan: planTopics, export: exportTopics },
+  groups: { plan: planGroups, export: exportGroups },
+  schemas: { plan: planSchemas, export: exportSchemas },
+  quotas: { plan: planQuotas, export: exportQuotas },
+  users: { plan: planUsers, export: exportUsers },
+  acls: { plan: planRules, export: exportRules },
+};
+
+export interface Plan {
+  /** Steps that add or change something. */
+  readonly steps: readonly Step[];
+  /** Steps that remove what the files do not have. */
+  readonly removals: readonly Step[];
+}
+
+export async function makePlan(planning: Planning): Promise<Plan> {
+  let all: Step[] = [];
+  for (const [kind, { plan }] of Object.entries(kinds)) {
+    if (planning.declared.kinds.has(kind as Kind)) all = all.concat(await plan(planning));
+  }
+  const removes = ({ changes }: Step): boolean => changes[0]!.action === 'remove';
+  return { steps: all.filter((step) => !removes(step)), removals: all.filter(removes) };
+}
+
+/** The text of a file that declares what the cluster has. The same cluster gives the same text. */
+export async function exportText(sources: Sources, isJson: boolean): Promise<string> {
+  const file: Record<string, object | undefined> = {};
+  for (const [kind, calls] of Object.entries(kinds)) file[kind] = await calls.export(sources);
+  if (!isJson) return stringify(file, { lineWidth: 0, aliasDuplicateObjects: false });
+  return `${JSON.stringify(file, (_key, value) => (value instanceof Map ? Object.fromEntries(value) : value), 2)}\n`;
+}

@@ -1,0 +1,48 @@
+/** Quotas of users, client ids and addresses (KIP-546). */
+import { apiKey } from '../engine/protocol/api-table.ts';
+import type { Client } from './client.ts';
+import { refuseError } from './errors.ts';
+
+export const quotaNames: readonly string[] = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'request_percentage',
+  'controller_mutation_rate',
+];
+export const addressQuotaNames: readonly string[] = ['connection_creation_rate'];
+
+/** Such as `{"user": "alice", "client-id": null}`, where null stands for all that have no quota of their own. */
+export type EntityNames = Readonly<Record<string, string | null>>;
+
+export interface EntityLimits<Limit = number> {
+  readonly entity: EntityNames;
+  readonly limits: Readonly<Record<string, Limit>>;
+}
+
+/** Throws KafkaError. */
+export async function allQuotas(client: Client): Promise<EntityLimits[]> {
+  const answer = await client.call(
+    apiKey.DescribeClientQuotas,
+    { components: [], strict: false },
+    { controller: true },
+  );
+  refuseError(answer.errorCode, 'quotas', answer.errorMessage);
+  return (answer.entries ?? []).map(({ entity, values }) => ({
+    entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
+    limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+  }));
+}
+
+/** Limits that are null are removed, and those that are not named stay. Throws KafkaError. */
+export async function changeQuotas(
+  client: Client,
+  changes: readonly EntityLimits<number | null>[],
+  validateOnly = false,
+): Promise<void> {
+  const entries = changes.map(({ entity, limits }) => ({
+    entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
+    ops: Object.entries(limits).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
+  }));
+  const answer = await client.call(apiKey.AlterClientQuotas, { entries, validateOnly }, { controller: true });
+  for (const each of answer.entries) refuseError(each.errorCode, 'quotas', each.errorMessage);
+}

@@ -1,0 +1,173 @@
+/** `millrace apply` and `export` on three nodes with log-ins, access control lists and a schema registry. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { run } from '../../cli/millrace.ts';
+import { connect } from '../../client/client.ts';
+import { runOurs } from '../support/apache/same-command.ts';
+import { TestCluster } from '../support/nodes/cluster.ts';
+import { freePort } from '../support/nodes/free-port.ts';
+import { propertiesText } from '../support/nodes/millrace.ts';
+import { admin, ownLogIn, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
+import { makeTempDir } from '../support/nodes/temp-dir.ts';
+import { eventually } from '../support/nodes/until.ts';
+
+const home = makeTempDir();
+const registryPort = await freePort();
+const properties = {
+  ...saslNode(),
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:admin',
+  'connection.failed.authentication.delay.ms': '0',
+};
+const gateway = { 'millrace.http.listeners': `http://127.0.0.1:${registryPort}` };
+const cluster = await TestCluster.start(
+  [1, 2, 3].map((id) => ({
+    id,
+    roles: 'broker,controller',
+    properties: { ...properties, ...(id === 1 ? gateway : {}) },
+  })),
+  { after },
+);
+const registry = `http://${admin.username}:${admin.password}@127.0.0.1:${registryPort}`;
+writeFileSync(join(home, 'client.properties'), propertiesText(saslClient('PLAIN')));
+const common = [
+  '--server',
+  cluster.bootstrap(1),
+  '--command-config',
+  join(home, 'client.properties'),
+  '--registry',
+  registry,
+];
+const manual = /```yaml\n([^`]*)```/.exec(
+  readFileSync(new URL('../../docs/declaring.md', import.meta.url), 'utf8'),
+)![1];
+process.env.SHOP_PASSWORD = 'first "secret"';
+
+function apply(text: string, flags: readonly string[] = [], input = '') {
+  writeFileSync(join(home, 'cluster.yaml'), text);
+  return runOurs(run, ['apply', join(home, 'cluster.yaml'), ...flags, ...common], input);
+}
+
+/** The lines that name a change. */
+async function applied(text: string, ...flags: string[]): Promise<string[]> {
+  const { code, stdout, stderr } = await apply(text, flags);
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stdout + stderr, /secret"|still differs/);
+  return stdout.split('\n').filter((line) => /^[-+~]/.test(line));
+}
+
+async function exported(...flags: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runOurs(run, ['export', ...flags, ...common]);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+async function logsIn(password: string): Promise<boolean> {
+  const logIn = ownLogIn('SCRAM-SHA-512', { username: 'shop', password });
+  try {
+    await (await connect({ bootstrap: cluster.bootstrap(1), logIn })).close();
+    return true;
+  } catch (error) {
+    assert.match(String(error), /SASL_AUTHENTICATION_FAILED/);
+    return false;
+  }
+}
+
+test('the file of the manual is shown, made, and then changes nothing', async () => {
+  await eventually(async () => (await apply(manual, ['--dry-run'])).code === 0, 'three brokers and the registry');
+  const before = await exported();
+  const shown = await applied(manual, '--dry-run');
+  assert.deepEqual(shown, [
+    '~ broker <default>',
+    '+ topic orders',
+    '~ group billing',
+    '+ subject orders-value',
+    '+ quota user "shop"',
+    '+ user shop',
+    '+ acl User:shop may Write topic orders',
+    '+ acl User:shop may Describe topic orders',
+    '+ acl User:billing may Read group prefix billing-',
+    '+ acl User:reports may Read group prefix billing-',
+  ]);
+  assert.equal(await exported(), before);
+  assert.deepEqual(await applied(manual), shown);
+  assert.deepEqual(await applied(manual, '--prune'), []);
+});
+
+test('only a password that differs is written', async () => {
+  process.env.SHOP_PASSWORD = 'second';
+  assert.deepEqual(await applied(manual), ['~ user shop']);
+  assert.ok(await logsIn('second'));
+  assert.ok(!(await logsIn('first')));
+  assert.deepEqual(await applied(manual), []);
+});
+
+test('a topic gets partitions, replicas and settings in any spelling', async () => {
+  const topic = (fields: string) => `topics: {orders: {${fields}}}`;
+  const spelt =
+    'min.cleanable.dirty.ratio: 0, cleanup.policy: "compact, delete", preallocate: FALSE, segment.ms: +0900000';
+  for (const fields of ['replication: 2', 'replication: 3, partitions: 8', `configs: {${spelt}}`]) {
+    assert.notDeepEqual(await applied(topic(fields)), []);
+    assert.deepEqual(await applied(topic(fields)), []);
+  }
+  assert.match(await exported(), /orders:\n +partitions: 8\n +replication: 3\n/);
+});
+
+test('nothing is changed if the cluster refuses a part', async () => {
+  const before = await exported();
+  const refusals: [string, RegExp][] = [
+    ['topics: {new: , orders: {partitions: 2}}', /has 8 partitions and cannot shrink to 2/],
+    ['topics: {new: , orders: {configs: {retention.ms: soon}}}', /topic orders: INVALID_CONFIG.*soon/],
+    ['topics: {new: , orders: {replication: 4}}', /cannot get 4 replicas, because 3 brokers run/],
+    ['topics: {new: }\nschemas: {orders-value: {schema: \'"int"\'}}', /orders-value refuses the new version/],
+    ['topics: {new: }\nschemas: {other: {schema: nonsense}}', /other/],
+    ['topics: {new: }\nusers: {ann: {mechanisms: SCRAM-SHA-256}}', /user ann needs a password/],
+    ['topics: {new: }\nusers: {ann: {password: {env: NOT_SET}}}', /needs the variable NOT_SET/],
+    ['topics: {new: }\nbrokers: {7: {configs: {}}}', /broker 7 is declared, and does not run/],
+  ];
+  for (const [text, reason] of refusals) {
+    const { code, stderr } = await apply(text);
+    assert.match(`${code} ${stderr}`, new RegExp(`^1 .*${reason.source}`, 's'));
+  }
+  assert.equal(await exported(), before);
+});
+
+test('pruning asks first and keeps to the kinds that are named, and an export brings everything back', async () => {
+  const histories = `
+schemas:
+  a-user:
+    schema: '{"type":"record","name":"U","fields":[{"name":"k","type":"K"}]}'
+    references: {name: K, subject: kind, version: 2}
+    metadata: '{"properties":{"owner":"shop"}}'
+  kind:
+    versions: [{schema: '"int"'}, {schema: '{"type":"enum","name":"K","symbols":["A"]}'}]
+acls: {principal: User:*, cluster: true, operations: Alter, permission: deny, host: 127.0.0.2}
+brokers: {2: {configs: {log.cleaner.backoff.ms: 20000}}}
+topics: {"123": , "null": }`;
+  await applied(histories);
+  const whole = await exported();
+  assert.deepEqual(await applied(whole, '--prune'), []);
+  assert.deepEqual(await applied(await exported('--format', 'json'), '--prune'), []);
+
+  const fewer = 'settings: {topics: {blacklist: {prefixed: [or, nu]}}}\ntopics:';
+  assert.match((await apply(fewer)).stderr, /has 1 thing that the files lack/);
+  for (const answer of ['', 'n\n']) assert.equal((await apply(fewer, ['--prune'], answer)).code, 1);
+  assert.equal(await exported(), whole);
+  assert.equal((await apply(fewer, ['--prune'], 'y\r\n')).stdout, '- topic 123\n    with all its records\n');
+
+  const nothing = 'topics:\nbrokers:\ngroups:\nquotas:\nacls:\nusers: {shop: {mechanisms: SCRAM-SHA-512}}';
+  await eventually(async () => !(await exported()).includes('"123"'));
+  await applied(nothing, '--prune', '--yes');
+  await eventually(async () => (await applied(nothing, '--prune', '--dry-run')).length === 0);
+  assert.doesNotMatch(await exported(), /orders:|User:|SCRAM-SHA-256|byte_rate|billing|backoff/);
+  await applied(whole.replace('    mechanisms:', '    password: {env: SHOP_PASSWORD}\n$&'));
+  assert.equal(await exported(), whole);
+
+  assert.deepEqual(await applied('schemas:', '--prune', '--yes'), [
+    '- subject orders-value',
+    '- subject a-user',
+    '- subject kind',
+  ]);
+});

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PropertiesError, parseOverride } from '#engine/metadata/config/properties.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError, UsageError } from './kit/command-error.ts';
-import { installation } from './kit/installation.ts';
+import { installation, workFolder } from './kit/installation.ts';
 import { readBrokerConfig } from './kit/properties-file.ts';
 
 const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
@@ -21,7 +21,7 @@ const lastBytes = 64 * 1024;
 export const run: Command = async ([file, ...rest]) => {
   if (file === undefined || file.startsWith('-')) throw new UsageError(usage, 'a properties file comes first');
   const { nodeId } = readBrokerConfig(file, overridesOf(rest));
-  const logDirectory = resolve(process.env.LOG_DIR || join(installation, 'logs'));
+  const logDirectory = resolve(process.env.LOG_DIR || join(workFolder(), 'logs'));
   mkdirSync(logDirectory, { recursive: true });
   const log = join(logDirectory, 'kafkaServer.out');
   const output = openSync(log, 'a');

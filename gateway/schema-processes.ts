@@ -109,7 +109,12 @@ export class SchemaProcesses implements Disposable {
 
   #start(): ChildProcess {
     const child = fork(fileURLToPath(new URL(entry, import.meta.url)), {
-      execArgv: [`--max-old-space-size=${this.#limits.heapMb}`],
+      // The single file takes Node's options only from this variable.
+      env: {
+        ...process.env,
+        NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-old-space-size=${this.#limits.heapMb}`,
+      },
+      execArgv: [],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });

@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { clusterLimits } from '../cluster/layout.ts';
 import { type ClusterFlags, clusterOptions } from '../cluster/options.ts';
 import { CommandError } from '../kit/command-error.ts';
-import { installation } from '../kit/installation.ts';
+import { workFolder } from '../kit/installation.ts';
 import { type Context, collect, wholeNumber } from './context.ts';
 
 /** These commands work on this machine, so the address of a broker and the like mean nothing to them. */
@@ -54,7 +54,7 @@ export function addNodes(program: Command, context: Context): void {
     .option('--override <key=value>', 'a property of every node; may be given several times', collect)
     .option('--clean', 'start without data: remove everything in the directory')
     .action(async (flags: ClusterFlags) => {
-      const options = clusterOptions(flags, join(installation, 'data/cluster'));
+      const options = clusterOptions(flags, join(workFolder(), 'data/cluster'));
       const { startCluster } = await import('../cluster/start.ts');
       context.status = await startCluster(options, (line) => context.say(line));
     });

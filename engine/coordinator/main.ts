@@ -16,6 +16,7 @@ import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { openListeners } from './supported.ts';
+import { tellSystemdReady } from './tell-systemd.ts';
 import { millraceVersion } from './version.ts';
 
 export interface MainOptions {
@@ -95,6 +96,7 @@ export async function main(options: MainOptions): Promise<void> {
   logger.info({ nodeId: config.nodeId, startMs }, `serving on ${shownListeners(served)}`);
   if (options.settings.isJson) await printStart(node, config, logger);
   else sayReady(process.env.MILLRACE_READY_MESSAGE);
+  tellSystemdReady(`serving on ${shownListeners(served)}`, logger);
   collectWhenIdle();
 }
 

@@ -1,6 +1,7 @@
 /**
  * What the scripts of the container image run (docker/scripts): `configure` writes the node's properties file, `launch`
- * formats its directories if need be and becomes the node, and `run` does both. Further words are variables: KEY=VALUE.
+ * formats its directories if need be and becomes the node, and `run` does both. `health` checks the running node.
+ * Further words are variables: KEY=VALUE.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,13 +14,14 @@ import {
   defaultClusterId,
   type Environment,
 } from './container/container-properties.ts';
+import { checkHealth } from './container/health-check.ts';
 import { run as runStorage } from './kafka-storage.ts';
 import type { Command, Streams } from './kit/command.ts';
 import { CommandError, UsageError } from './kit/command-error.ts';
 import { installation } from './kit/installation.ts';
 import { readBrokerConfig } from './kit/properties-file.ts';
 
-const usage = 'usage: container configure|launch|run [KEY=VALUE]...';
+const usage = 'usage: container configure|launch|run|health [KEY=VALUE]...';
 
 export const run: Command = async ([step, ...settings], streams) => {
   const environment = { ...process.env, ...Object.fromEntries(settings.map(variableOf)) };
@@ -35,6 +37,9 @@ export const run: Command = async ([step, ...settings], streams) => {
     case 'run':
       configure(file, join(root, '/mnt/shared/config/server.properties'), environment);
       return launch(file, environment, streams);
+    case 'health':
+      await checkHealth(readBrokerConfig(file));
+      return 0;
     default:
       throw new UsageError(usage, `there is no step ${step}`);
   }

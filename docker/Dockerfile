@@ -1,26 +1,41 @@
 # Millrace in the place of apache/kafka and confluentinc/cp-kafka: the same paths, variables and ports.
 #   docker build -f docker/Dockerfile -t millrace .
-#   docker run -p 9092:9092 -p 8081:8081 millrace
-FROM node:26-bookworm-slim AS build
+#   docker run --read-only -p 9092:9092 -p 8081:8081 millrace
+ARG BUILD_IMAGE=docker.io/library/node:26-bookworm-slim
+ARG SYSTEM_IMAGE=docker.io/library/debian:bookworm-slim
+
+FROM ${BUILD_IMAGE} AS build
 WORKDIR /build
 COPY . .
-RUN npm ci && npm prune --omit=dev --ignore-scripts
+RUN npm ci --no-audit --no-fund && node tools/release/installation.ts /installation
 
-FROM node:26-bookworm-slim
-COPY --from=build /build/package.json /build/LICENSE /opt/kafka/
-COPY --from=build /build/bin /opt/kafka/bin
-COPY --from=build /build/dist /opt/kafka/dist
-COPY --from=build /build/native-bindings/prebuilt /opt/kafka/native-bindings/prebuilt
-COPY --from=build /build/node_modules /opt/kafka/node_modules
-COPY docker /opt/kafka/docker
-# The user has the name and the number that apache/kafka gives it. Testcontainers writes into some of these folders.
+# `--build-context installation=FOLDER` puts a finished installation in the place of this stage.
+FROM scratch AS installation
+COPY --from=build /installation /
+
+FROM ${SYSTEM_IMAGE} AS system
+COPY docker/system.sh /system.sh
+RUN /system.sh /system
+
+FROM scratch
+COPY --from=system /system /
+COPY --from=installation / /opt/kafka
+COPY docker/layout.sh docker/list-system.js /opt/kafka/docker/
+COPY docker/scripts /opt/kafka/docker/scripts
+ENV PATH=/usr/local/bin:/usr/bin:/opt/kafka/bin
+# Testcontainers writes into some of these folders. OpenShift runs an image as any user of group 0.
 RUN /opt/kafka/docker/layout.sh \
-  && groupmod --new-name appuser node \
-  && usermod --login appuser --home /home/appuser --move-home node \
+  && node /opt/kafka/docker/list-system.js /opt/kafka/sbom.cdx.json \
+  && rm -r /opt/kafka/docker \
   && chown appuser:appuser /opt/kafka \
-  && chown -R appuser:appuser /opt/kafka/config /etc/kafka /etc/confluent /var/lib/kafka /mnt/shared/config
-USER appuser
+  && chown -R appuser:root /home/appuser /opt/kafka/config /etc/kafka /etc/confluent /var/lib/kafka /mnt/shared/config \
+  && chmod -R g+w /opt/kafka/config /var/lib/kafka
+LABEL org.opencontainers.image.title=Millrace org.opencontainers.image.licenses=Apache-2.0
+# A number lets Kubernetes see that this is not root.
+USER 1000:1000
 WORKDIR /home/appuser
 EXPOSE 9092 8081
-VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]
+# The node writes only to /opt/kafka/config and /var/lib/kafka/data, so the root may be read-only.
+VOLUME ["/etc/kafka/secrets", "/mnt/shared/config", "/opt/kafka/config", "/var/lib/kafka/data"]
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["/etc/kafka/docker/health"]
 CMD ["/etc/kafka/docker/run"]

@@ -17,3 +17,4 @@ for script in "$root"/opt/kafka/bin/kafka-*.sh; do
   ln -s "$script" "$root/usr/local/bin/${name%.sh}"
 done
 ln -s "$root/opt/kafka/bin/millrace.js" "$root/usr/local/bin/millrace"
+ln -s "$root/opt/kafka/node_modules/.bin/node" "$root/usr/local/bin/node"

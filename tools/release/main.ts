@@ -1,54 +1,107 @@
 /**
  * `npm run release`: makes the files of a release in `release/` from a clean checkout, and says what to type next. The
  * version is package.json's; its part of CHANGELOG.md becomes the notes. It uploads nothing.
+ *
+ * `-- --system-image NAME` names another Debian for the image, and `-- --without-image` needs no Buildah.
  */
-import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { repositoryRoot } from '../source-files.ts';
+import { parseArgs } from 'node:util';
+import { gzipSync } from 'node:zlib';
+import { readSource, repositoryRoot } from '../source-files.ts';
+import { makeDebianPackage } from './debian-package.ts';
+import { buildah, buildImage, imageName } from './image.ts';
+import { makeInstallation } from './installation.ts';
 import { notesOf } from './notes.ts';
+import { runProgram } from './run-program.ts';
+import { makeSingleFile } from './single-file.ts';
+import { manifest, ownProcessor, type Processor, processors } from './target-packages.ts';
 
 const folder = join(repositoryRoot, 'release');
+const { version } = manifest;
 
-function run(program: string, parameters: readonly string[]): string {
-  const { status, stdout } = spawnSync(program, parameters, {
-    cwd: repositoryRoot,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  if (status !== 0) fail(`${stdout}${program} ${parameters.join(' ')} failed`);
-  return stdout.trim();
-}
+const say = (text: string): boolean => process.stdout.write(`${text}\n`);
 
-function fail(reason: string): never {
-  process.stderr.write(`no release: ${reason}\n`);
-  process.exit(1);
-}
+function release(scratch: string): void {
+  const options = { 'system-image': { type: 'string' }, 'without-image': { type: 'boolean' } } as const;
+  const { 'system-image': systemImage, 'without-image': isWithoutImage } = parseArgs({ options }).values;
+  const notes = checkedNotes();
+  for (const program of isWithoutImage ? ['dpkg-deb'] : ['dpkg-deb', 'buildah']) runProgram(program, ['--version']);
+  say('Checking the sources and the package …');
+  runProgram('npm', ['run', '--silent', 'check']);
+  runProgram('npm', ['run', '--silent', 'check:package']);
 
-const { version } = JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as { version: string };
-const notes = notesOf(readFileSync(join(repositoryRoot, 'CHANGELOG.md'), 'utf8'), version);
-if (notes === null) fail(`CHANGELOG.md has no part "## ${version}"`);
-if (run('git', ['status', '--porcelain']) !== '') fail('the checkout has changes; commit them first');
-if (run('git', ['tag', '--list', `v${version}`]) !== '') fail(`v${version} was released already; raise the version`);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  // This also bundles the sources into dist/, which all other files are made of.
+  runProgram('npm', ['pack', '--silent', '--pack-destination', folder]);
+  for (const processor of Object.keys(processors) as Processor[]) makeFilesFor(processor, join(scratch, processor));
+  if (!isWithoutImage) makeImageFile(scratch, systemImage);
+  const names = readdirSync(folder).sort();
+  const sumOf = (name: string) =>
+    createHash('sha256')
+      .update(readFileSync(join(folder, name)))
+      .digest('hex');
+  writeFileSync(join(folder, 'SHA256SUMS'), names.map((name) => `${sumOf(name)}  ${name}\n`).join(''));
+  writeFileSync(join(folder, 'notes.md'), notes);
 
-process.stdout.write('Checking the sources and the package …\n');
-run('npm', ['run', '--silent', 'check']);
-run('npm', ['run', '--silent', 'check:package']);
+  say(`release/ has notes.md, SHA256SUMS and
 
-rmSync(folder, { recursive: true, force: true });
-mkdirSync(folder);
-const name = run('npm', ['pack', '--silent']).split('\n').at(-1)!;
-renameSync(join(repositoryRoot, name), join(folder, name));
-const checksum = createHash('sha256')
-  .update(readFileSync(join(folder, name)))
-  .digest('hex');
-writeFileSync(join(folder, 'SHA256SUMS'), `${checksum}  ${name}\n`);
-writeFileSync(join(folder, 'notes.md'), notes);
+    ${names.join('\n    ')}
 
-process.stdout.write(`release/ has ${name}, SHA256SUMS and notes.md. When CI has passed for this commit, type:
+When CI has passed for this commit, type the following, and attach the files to the release:
 
     git tag -a v${version} -F release/notes.md
     git push origin v${version}
-    npm publish release/${name}
-`);
+    npm publish release/millrace-${version}.tgz`);
+}
+
+/** Throws unless this checkout can become a release. */
+function checkedNotes(): string {
+  const notes = notesOf(readSource('CHANGELOG.md'), version);
+  if (notes === null) throw new Error(`CHANGELOG.md has no part "## ${version}"`);
+  const ofKubernetes = 'docker/kubernetes/kustomization.yaml';
+  if (!readSource(ofKubernetes).split(/\s+/).includes(version))
+    throw new Error(`${ofKubernetes} names another version`);
+  if (runProgram('git', ['status', '--porcelain']) !== '')
+    throw new Error('the checkout has changes; commit them first');
+  if (runProgram('git', ['tag', '--list', `v${version}`]) !== '')
+    throw new Error(`v${version} was released already; raise the version`);
+  return notes;
+}
+
+function makeFilesFor(processor: Processor, installation: string): void {
+  say(`Making the single file and the Debian package for ${processor} …`);
+  makeInstallation(installation, processor);
+  const name = join(folder, `millrace-${version}-linux-${processor}`);
+  makeSingleFile(installation, name);
+  copyFileSync(join(installation, 'sbom.cdx.json'), `${name}.cdx.json`);
+  const maintainer = runProgram('git', ['log', '-1', '--format=%cn <%ce>']);
+  const file = join(folder, `millrace_${version}_${processors[processor]}.deb`);
+  makeDebianPackage(installation, file, { processor, maintainer });
+}
+
+/** The Dockerfile runs programs of the image, so it is built for this machine's processor only. */
+function makeImageFile(scratch: string, systemImage: string | undefined): void {
+  const processor = ownProcessor();
+  say(`Making the image for ${processor} …`);
+  const [storage, archive] = [join(scratch, 'images'), join(scratch, 'image.tar')];
+  const buildArguments = systemImage === undefined ? {} : { SYSTEM_IMAGE: systemImage };
+  buildImage({ storage, installation: join(scratch, processor), buildArguments });
+  buildah(storage, 'push', '--quiet', imageName, `docker-archive:${archive}:${imageName}`);
+  writeFileSync(join(folder, `millrace-${version}-image-${processor}.tar.gz`), gzipSync(readFileSync(archive)));
+  // Without root, only Buildah can remove files that belong to the image's user.
+  buildah(storage, 'rmi', '--all', '--force');
+}
+
+const scratch = mkdtempSync(join(tmpdir(), 'millrace-release-'));
+try {
+  release(scratch);
+} catch (error) {
+  process.stderr.write(`no release: ${(error as Error).message}\n`);
+  process.exitCode = 1;
+} finally {
+  rmSync(scratch, { recursive: true, force: true });
+}

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { globSync, lstatSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { manifest } from '../../../tools/release/target-packages.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { type StartContainer, testContainerStarts } from '../container-stories.ts';
+import { hostsFileText, requireImage, runImage, sharedImage, volumesOf } from './built-image.ts';
+
+/** Node alone takes 116 MB of this. */
+const mostBytes = 145_000_000;
+
+const start: StartContainer = (t, script, variables) => {
+  const image = sharedImage();
+  const hosts = join(tempDirFor(t), 'hosts');
+  writeFileSync(hosts, hostsFileText());
+  // The container has this machine's network, so it must not take the usual port of the console.
+  const env = { KAFKA_LOG_DIRS: '/var/lib/kafka/data/logs', KAFKA_MILLRACE_HTTP_LISTENERS: '', ...variables };
+  const mounts = { ...volumesOf(image), '/etc/hosts': hosts };
+  return runImage(t, image, { command: ['bash', '-c', script], env, mounts, writes: 'discarded' });
+};
+
+describe('the image', () => {
+  testContainerStarts(start, requireImage);
+
+  test('serves on a read-only root, is not root, tells its health, and keeps records in its volume', async (t) => {
+    if (!requireImage(t)) return;
+    const image = sharedImage();
+    const hosts = join(tempDirFor(t), 'hosts');
+    writeFileSync(hosts, hostsFileText());
+    const options = { mounts: { ...volumesOf(image), '/etc/hosts': hosts }, network: [] };
+    const [, ...check] = image.config.Healthcheck.Test;
+    const first = runImage(t, image, options);
+    await first.prints(/Kafka Server started/);
+    assert.match(first.printed, /"natives":"all"/);
+    assert.match(
+      await first.sh('grep ^Uid: /proc/1/status; touch ~appuser/x 2>&1 || true'),
+      /^Uid:\t1000\t.*\n.*Read-only/,
+    );
+    await first.until(async () => (await first.exec(check)).code === 0, 'the health check passes');
+    await first.sh('kafka-topics --bootstrap-server localhost:9092 --create --topic a; echo kept | millrace produce a');
+    // The end of process 1 may end this command too, so its status says nothing.
+    await first.exec(['kafka-server-stop.sh']);
+    assert.equal(await first.ended, 0);
+
+    const second = runImage(t, image, options);
+    await second.prints(/"lastStop":"clean".*Kafka Server started/s);
+    assert.equal(await second.sh('millrace consume a'), 'kept\n');
+    assert.equal(await second.stop(), 0);
+  });
+
+  test('is not healthy while it waits for its quorum, and stops then too', async (t) => {
+    if (!requireImage(t)) return;
+    const image = sharedImage();
+    const env = {
+      KAFKA_PROCESS_ROLES: 'controller',
+      KAFKA_NODE_ID: '1',
+      KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+      KAFKA_LISTENERS: 'CONTROLLER://127.0.0.1:9093',
+      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@127.0.0.1:9093,2@127.0.0.1:9094',
+    };
+    const node = runImage(t, image, { env, network: [] });
+    await node.prints(/"msg"/);
+    const { code, stderr } = await node.exec(image.config.Healthcheck.Test.slice(1));
+    assert.equal(code, 1);
+    assert.match(stderr, /quorum has no leader|does not answer on port 9644/);
+    assert.ok([0, 143].includes((await node.stop())!));
+  });
+
+  test('is small, and lists what it contains', (t) => {
+    if (!requireImage(t)) return;
+    const { root } = sharedImage();
+    const files = globSync(['{etc,opt,usr,var}/**', 'opt/kafka/node_modules/.bin/*'], { cwd: root });
+    const bytes = files.reduce((sum, file) => sum + lstatSync(join(root, file)).size, 0);
+    t.diagnostic(`${bytes} bytes`);
+    assert.ok(bytes > 100_000_000 && bytes < mostBytes, `${bytes} bytes`);
+    const { metadata, components } = JSON.parse(readFileSync(join(root, 'opt/kafka/sbom.cdx.json'), 'utf8'));
+    assert.equal(metadata.component.version, manifest.version);
+    const names: string[] = components.map(({ name }: { name: string }) => name);
+    const expected = [
+      'node',
+      'libc6',
+      'busybox',
+      'hono',
+      'preact',
+      'piscina',
+      `@mongodb-js/zstd-linux-${process.arch}-gnu`,
+    ];
+    assert.deepEqual(
+      expected.filter((name) => !names.includes(name)),
+      [],
+    );
+    assert.deepEqual(
+      ['typescript', 'esbuild', 'kafkajs'].filter((name) => names.includes(name)),
+      [],
+    );
+  });
+});

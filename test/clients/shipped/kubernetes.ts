@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { describe, type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { manifest } from '../../../tools/release/target-packages.ts';
+import { readSource } from '../../../tools/source-files.ts';
+import { requirePythonPackage } from '../../support/clients/python-package.ts';
+import { runCommand } from '../../support/nodes/run-command.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
+import { requireImage, sharedImage } from './built-image.ts';
+import { namespace, Pods, type StatefulSet } from './pods.ts';
+import type { Sandbox } from './sandbox.ts';
+
+const text = readSource('docker/kubernetes/millrace.yaml');
+const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
+
+/** Prints the objects as JSON if they fit the schemas of Kubernetes, in which unknown keys are errors. */
+const validator = `import json, sys, yaml, kubernetes_validate
+objects = list(yaml.safe_load_all(sys.stdin))
+for each in objects: kubernetes_validate.validate(each, '1.35', strict=True)
+print(json.dumps(objects))`;
+
+interface KubernetesObject {
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly selector: { readonly matchLabels?: object };
+    readonly ports?: readonly { readonly targetPort: string }[];
+    readonly publishNotReadyAddresses?: boolean;
+  };
+}
+
+let checked: readonly KubernetesObject[] | undefined;
+
+/** Null if the test is skipped. */
+async function checkedObjects(t: TestContext): Promise<readonly KubernetesObject[] | null> {
+  const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
+  if (env === null) return null;
+  if (checked !== undefined) return checked;
+  const { code, stdout, stderr } = await runCommand('python3', ['-c', validator], { env, input: text });
+  assert.equal(code, 0, stderr);
+  checked = JSON.parse(stdout) as KubernetesObject[];
+  return checked;
+}
+
+const setAmong = (objects: readonly KubernetesObject[]) =>
+  objects.find(({ kind }) => kind === 'StatefulSet') as unknown as StatefulSet;
+
+/** Each look starts processes, so it is not repeated at once. */
+function poll(pod: Sandbox, isSo: () => Promise<boolean>, what: string): Promise<void> {
+  return pod.until(async () => (await isSo()) || sleep(500, false), what);
+}
+
+const ready = (pods: Pods, index: number) => poll(pods.pod(index), () => pods.isReady(index), `pod ${index} is ready`);
+
+function allInSync(pod: Sandbox): Promise<void> {
+  const list = 'kafka-topics --bootstrap-server localhost:9092 --describe --under-replicated-partitions';
+  return poll(pod, async () => (await pod.sh(list)) === '', 'all replicas are in sync');
+}
+
+describe('the manifests for Kubernetes', () => {
+  test('fit the schemas and each other, and name this version', async (t) => {
+    const objects = await checkedObjects(t);
+    if (objects === null) return;
+    const { serviceName, template } = setAmong(objects).spec;
+    const ports = template.spec.containers[0].ports.map(({ name }) => name);
+    for (const { spec } of objects) {
+      assert.deepEqual(spec.selector.matchLabels ?? spec.selector, template.metadata.labels);
+      for (const { targetPort } of spec.ports ?? []) assert.ok(ports.includes(targetPort), targetPort);
+    }
+    assert.ok(objects.find(({ metadata }) => metadata.name === serviceName)?.spec.publishNotReadyAddresses);
+    assert.equal(/newTag: (.*)/.exec(readSource('docker/kubernetes/kustomization.yaml'))![1], manifest.version);
+  });
+
+  test('make a cluster whose pods stop cleanly, and come back at other addresses with their records', async (t) => {
+    const objects = await checkedObjects(t);
+    if (objects === null || !requireImage(t)) return;
+    const set = setAmong(objects);
+    const pods = new Pods(t, sharedImage(), set, { 'millrace-cluster/id': clusterId });
+    const indexes = Array.from({ length: set.spec.replicas }, (_, index) => index);
+    await pods.start(0, 'zone-0');
+    await pods.pod(0).prints(/"msg"/);
+    assert.equal(await pods.isReady(0), false);
+    for (const index of indexes.slice(1)) await pods.start(index, `zone-${index}`);
+    for (const index of indexes) await ready(pods, index);
+    const brokers = await pods.pod(0).sh('kafka-cluster list-endpoints --bootstrap-server localhost:9092');
+    for (const index of indexes)
+      assert.match(
+        brokers,
+        new RegExp(`^${index} +millrace-${index}.millrace-nodes.${namespace}.svc +9092 +zone-${index} `, 'm'),
+      );
+    assert.match(await pods.pod(0).sh('wget -qO- --header "Host: millrace:8081" http://millrace-1:8081/'), /^\{\}/);
+    await pods.pod(0).sh('millrace topic create a --partitions 3; echo first | millrace produce a');
+
+    // An update begins with the last pod.
+    const sent = ['first'];
+    for (const index of byLength([2], [2, 1, 0])) {
+      const other = pods.pod((index + 1) % 3);
+      assert.equal(await pods.pod(index).stop(), 0);
+      assert.match(pods.pod(index).printed, /"msg":"stopped"/);
+      sent.push(`without-${index}`);
+      await other.sh(`echo ${sent.at(-1)} | millrace produce a`);
+      await pods.start(index, `zone-${index}`);
+      await ready(pods, index);
+      await pods.pod(index).prints(/"lastStop":"clean"/);
+      await allInSync(other);
+    }
+
+    // A machine is lost. The quorum and the records need the pod that has moved now.
+    await pods.pod(0).stop('SIGKILL');
+    await pods.start(3);
+    await ready(pods, 3);
+    await pods.pod(3).prints(/"controllers":""/);
+    const read = await pods.pod(3).sh('echo last | millrace produce a; millrace consume a');
+    assert.deepEqual(read.trim().split('\n').sort(), [...sent, 'last'].sort());
+  });
+});

@@ -1,0 +1,101 @@
+/** Runs a program in another root and in namespaces of its own, as a container engine would. All mounts end with it. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { findProgram } from '../../support/nodes/find-program.ts';
+import { type CommandResult, runCommand } from '../../support/nodes/run-command.ts';
+import { type Skippable, skipForWant } from '../../support/nodes/skip.ts';
+import { makeTempDir } from '../../support/nodes/temp-dir.ts';
+import { type Ending, StartedProgram } from './started-program.ts';
+
+export interface SandboxOptions {
+  readonly root: string;
+  /** `discarded`: the program sees its changes of the root, and nobody else does. */
+  readonly writes: 'refused' | 'discarded' | 'kept';
+  /** UID:GID */
+  readonly user: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly cwd: string;
+  /** Files and folders of this machine, by their paths inside. They can be written to. */
+  readonly mounts?: Readonly<Record<string, string>>;
+  /** Gives it a network of its own with only loopback, and runs these commands of the shell there. */
+  readonly network?: readonly string[];
+  readonly hostname?: string;
+}
+
+/** Whether sandboxes can be made here, and these programs are installed; skips the test if not. */
+export function requireSandbox(t: Skippable, ...programs: string[]): boolean {
+  const missing = ['unshare', 'nsenter', 'ip', ...programs].find((name) => findProgram(name) === null);
+  if (missing !== undefined) return skipForWant(t, missing);
+  const { status } = spawnSync('unshare', ['--mount', '--pid', '--net', '--uts', '--fork', 'true']);
+  return status === 0 || skipForWant(t, 'the right to make namespaces, which root has,');
+}
+
+const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+const line = (...words: string[]): string => words.map(quoted).join(' ');
+
+/** The words before a program that give it only these variables. */
+const withOnly = (env: SandboxOptions['env']): string[] => ['-i', ...Object.entries(env).map((each) => each.join('='))];
+
+function userFlags(user: string): string[] {
+  const [uid, gid] = user.split(':');
+  return [`--setuid=${uid}`, `--setgid=${gid}`];
+}
+
+function rootMount({ root, writes }: SandboxOptions): string {
+  if (writes !== 'discarded') return line('mount', '--bind', root, root);
+  const changes = makeTempDir('millrace-changes-');
+  const [upper, work] = [join(changes, 'upper'), join(changes, 'work')];
+  for (const folder of [upper, work]) mkdirSync(folder);
+  return line('mount', '-t', 'overlay', '-o', `lowerdir=${root},upperdir=${upper},workdir=${work}`, 'overlay', root);
+}
+
+function scriptOf(command: readonly string[], options: SandboxOptions): string {
+  const { root, writes, user, env, cwd, mounts = {}, network, hostname } = options;
+  const devices = ['/dev/null', '/dev/urandom'].map((path) => [path, path]);
+  const enter = [findProgram('unshare')!, `--root=${root}`, `--wd=${cwd}`, ...userFlags(user)];
+  return [
+    // The number that this process has outside.
+    'read pid _ </proc/self/stat; echo $pid >&3; exec 3>&-',
+    ...(network === undefined ? [] : ['ip link set lo up', ...network]),
+    ...(hostname === undefined ? [] : [line('hostname', hostname)]),
+    rootMount(options),
+    line('mount', '-t', 'proc', 'proc', join(root, 'proc')),
+    ...[...devices, ...Object.entries(mounts)].flatMap(([inside, outside]) => [
+      `${line('test', '-e', join(root, inside))} || ${line('touch', join(root, inside))}`,
+      line('mount', '--bind', outside, join(root, inside)),
+    ]),
+    ...(writes === 'refused' ? [line('mount', '-o', 'remount,bind,ro', root)] : []),
+    `exec ${line('env', ...withOnly(env), ...enter, ...command)}`,
+  ].join('\n');
+}
+
+export class Sandbox extends StartedProgram {
+  private readonly options: SandboxOptions;
+  private pid = '';
+
+  /** The command is process 1 inside. */
+  constructor(t: Ending, command: readonly string[], options: SandboxOptions) {
+    const spaces = ['--mount', '--pid', '--uts', ...(options.network === undefined ? [] : ['--net'])];
+    const parameters = [...spaces, '--fork', 'sh', '-ec', scriptOf(command, options)];
+    super(t, 'unshare', parameters, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+    this.options = options;
+    this.child.stdio[3]!.on('data', (chunk) => (this.pid += chunk));
+  }
+
+  /** Like `docker exec`. The first command must have printed something, so that the sandbox is complete. */
+  async exec(command: readonly string[], input?: string): Promise<CommandResult> {
+    await this.until(() => this.pid !== '' && this.printed !== '', 'the sandbox is made');
+    const spaces = ['--mount', '--pid', '--uts', '--net', '--root', '--wd', ...userFlags(this.options.user)];
+    const enter = [findProgram('nsenter')!, `--target=${this.pid.trim()}`, ...spaces];
+    return runCommand('env', [...withOnly(this.options.env), ...enter, ...command], { input });
+  }
+
+  /** The standard output of a line for the shell inside, which must succeed. */
+  async sh(script: string): Promise<string> {
+    const { code, stdout, stderr } = await this.exec(['sh', '-ec', script]);
+    assert.equal(code, 0, `${script}\n${stdout}${stderr}`);
+    return stdout;
+  }
+}

@@ -1,0 +1,39 @@
+/** The image of docker/Dockerfile, built by Buildah without a daemon. */
+import { join } from 'node:path';
+import { repositoryRoot } from '../source-files.ts';
+import { runProgram } from './run-program.ts';
+import { manifest } from './target-packages.ts';
+
+export interface ImageOptions {
+  /** A folder of its own for Buildah's images, so that those of the user stay as they are. */
+  readonly storage: string;
+  /** Takes the place of the stages that build from the sources. */
+  readonly installation?: string;
+  /** The Dockerfile's arguments, for example other base images. */
+  readonly buildArguments: Readonly<Record<string, string>>;
+}
+
+export const imageName = `millrace:${manifest.version}`;
+
+export function buildah(storage: string, ...parameters: string[]): string {
+  const places = ['--root', join(storage, 'root'), '--runroot', join(storage, 'run'), '--storage-driver', 'vfs'];
+  return runProgram('buildah', [...places, ...parameters]);
+}
+
+/** Builds `imageName` for this machine's processor. */
+export function buildImage({ storage, installation, buildArguments }: ImageOptions): void {
+  buildah(
+    storage,
+    'build',
+    '--isolation=chroot',
+    // Only Docker's format has a health check.
+    '--format=docker',
+    `--tag=${imageName}`,
+    `--label=org.opencontainers.image.version=${manifest.version}`,
+    ...Object.entries(buildArguments).map(([name, value]) => `--build-arg=${name}=${value}`),
+    ...(installation === undefined ? [] : [`--build-context=installation=${installation}`]),
+    '--ignorefile=docker/Dockerfile.dockerignore',
+    '--file=docker/Dockerfile',
+    repositoryRoot,
+  );
+}

@@ -1,0 +1,55 @@
+/** The list of what an installation contains, in the format CycloneDX. */
+import { readSource } from '../source-files.ts';
+import { manifest } from './target-packages.ts';
+
+export interface LockEntry {
+  readonly version: string;
+  readonly license?: string;
+  readonly integrity?: string;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
+}
+
+/** The packages of the lock file by their paths, which begin with node_modules/. */
+export const lockedPackages: Readonly<Record<string, LockEntry>> = JSON.parse(readSource('package-lock.json')).packages;
+
+/**
+ * @param copied the paths of the packages that are beside the bundle.
+ * @param licences the text of dist/licences.txt, which has a heading for each package in the bundle.
+ */
+export function sbomOf(copied: readonly string[], licences: string): string {
+  const packages = Object.entries(lockedPackages).flatMap(([path, entry]) => {
+    const name = path.replace(/.*node_modules\//, '');
+    const isShipped = copied.includes(path) || licences.includes(`\n\n${name} ${entry.version}\n\n`);
+    return isShipped ? [componentOf(name, entry)] : [];
+  });
+  const { node } = manifest.devDependencies;
+  const runtime = {
+    type: 'application',
+    name: 'node',
+    version: node,
+    licenses: [{ expression: 'MIT' }],
+    purl: `pkg:generic/node@${node}`,
+    cpe: `cpe:2.3:a:nodejs:node.js:${node}:*:*:*:*:*:*:*`,
+  };
+  const sbom = {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    version: 1,
+    metadata: { component: { ...componentOf('millrace', manifest), type: 'application' } },
+    components: [runtime, ...new Map(packages.map((each) => [each.purl, each])).values()],
+  };
+  return `${JSON.stringify(sbom, null, 2)}\n`;
+}
+
+function componentOf(name: string, { version, license, integrity }: LockEntry) {
+  const digest = /^sha512-(.*)$/.exec(integrity ?? '')?.[1];
+  return {
+    type: 'library',
+    name,
+    version,
+    ...(license && { licenses: [{ expression: license }] }),
+    ...(digest && { hashes: [{ alg: 'SHA-512', content: Buffer.from(digest, 'base64').toString('hex') }] }),
+    purl: `pkg:npm/${name.replace('@', '%40')}@${version}`,
+  };
+}

@@ -1,0 +1,43 @@
+/** Node and the npm packages with compiled code, for each processor that a release is for. */
+import { cpSync, existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { readSource, repositoryRoot } from '../source-files.ts';
+import { runProgram } from './run-program.ts';
+
+/** Node's names for the processors, and those of Debian and of images. All are for Linux with glibc. */
+export const processors = { x64: 'amd64', arm64: 'arm64' } as const;
+export type Processor = keyof typeof processors;
+
+export const manifest: {
+  readonly version: string;
+  readonly description: string;
+  readonly license: string;
+  readonly devDependencies: { readonly node: string };
+} = JSON.parse(readSource('package.json'));
+
+export function ownProcessor(): Processor {
+  if (process.arch === 'x64' || process.arch === 'arm64') return process.arch;
+  throw new Error(`there is no release for the processor ${process.arch}`);
+}
+
+export interface TargetPackages {
+  /** The folder that has node_modules. */
+  readonly root: string;
+  /** The folder with bin/node and its LICENSE. */
+  readonly node: string;
+}
+
+/** Those of the checkout if they fit. npm installs others into `scratch`, in the versions of the lock file. */
+export function targetPackages(processor: Processor, scratch: string): TargetPackages {
+  const name = `node-linux-${processor}`;
+  const own = join(repositoryRoot, 'node_modules/node/node_modules', name);
+  if (existsSync(own)) return { root: repositoryRoot, node: own };
+  const [root, ofNode] = [join(scratch, 'packages'), join(scratch, 'node')];
+  for (const folder of [root, ofNode]) mkdirSync(folder, { recursive: true });
+  for (const file of ['package.json', 'package-lock.json']) cpSync(join(repositoryRoot, file), join(root, file));
+  const flags = ['--os=linux', `--cpu=${processor}`, '--libc=glibc', '--ignore-scripts', '--no-audit', '--no-fund'];
+  runProgram('npm', ['ci', '--omit=dev', ...flags], root);
+  // Without --force, npm refuses a package that is named and is for another processor.
+  runProgram('npm', ['install', '--force', '--prefix', ofNode, ...flags, `${name}@${manifest.devDependencies.node}`]);
+  return { root, node: join(ofNode, 'node_modules', name) };
+}

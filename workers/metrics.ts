@@ -1,16 +1,26 @@
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assert } from '../engine/base/assert.ts';
-import { sharedMs } from '../engine/io/clock.ts';
+import { limits } from '../engine/base/limits.ts';
+import { sharedMs, systemClock } from '../engine/io/clock.ts';
 import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
 import { SpaceWatch } from '../engine/io/disk/space-watch.ts';
 import { type HttpAnswer, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
 import { processNumbers } from '../engine/io/process-facts.ts';
 import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';
-import { contentType, formatFor } from '../engine/metrics/exposition.ts';
+import type { OtlpSettings } from '../engine/metadata/config/otlp-settings.ts';
+import { ClientMetrics } from '../engine/metrics/client-metrics.ts';
+import {
+  contentType,
+  type ExpositionFormat,
+  formatFor,
+  type MetricFamily,
+  pageOf,
+} from '../engine/metrics/exposition.ts';
 import { healthOf } from '../engine/metrics/health.ts';
+import { LagReports } from '../engine/metrics/lag-reports.ts';
 import { MetadataReader } from '../engine/metrics/metadata-reader.ts';
-import type { MetricsSource } from '../engine/metrics/metrics-source.ts';
+import type { MetricsMoment, MetricsSource } from '../engine/metrics/metrics-source.ts';
 import type { MetricsCommand, MetricsTask } from '../engine/metrics/metrics-task.ts';
 import { NodeCells } from '../engine/metrics/node-cells.ts';
 import { noteIntervalMs, Recent } from '../engine/metrics/recent.ts';
@@ -18,9 +28,11 @@ import { renderMetrics } from '../engine/metrics/render-metrics.ts';
 import { sumThreads } from '../engine/metrics/thread-sums.ts';
 import { readReplicationRates } from '../engine/shard/partitions/replication-quotas.ts';
 import type { HttpReport } from '../engine/threads/http-report.ts';
+import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
 
 /**
- * The thread that serves /metrics and /healthz. It reads everything from shared memory, and interrupts no other thread.
+ * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads them from shared memory; only
+ * for the lag of groups it asks the shards.
  */
 class MetricsThread {
   private readonly task: MetricsTask;
@@ -28,14 +40,24 @@ class MetricsThread {
   private readonly source: MetricsSource;
   private readonly timer: NodeJS.Timeout;
   private readonly spaces: readonly SpaceWatch[];
+  private readonly channels: readonly MetricsChannel[];
+  private readonly lag = new LagReports(systemClock, (shard) =>
+    this.channels[shard]!.postMessage({ kind: 'lagWanted' }),
+  );
+  private readonly closing = new AbortController();
   private server: HttpServer | undefined;
-  private isClosed = false;
 
-  constructor(task: MetricsTask, port: NonNullable<typeof parentPort>) {
+  constructor(task: MetricsTask, port: NonNullable<typeof parentPort>, clients: ClientMetrics | undefined) {
     this.task = task;
     this.port = port;
     this.spaces = task.directories.map(({ path }) => new SpaceWatch(path));
-    this.source = sourceOf(task, this.spaces);
+    this.source = { ...sourceOf(task, this.spaces), clients, lag: (nowMs) => this.lag.all(nowMs) };
+    this.channels = Array.from({ length: task.shards }, (_, shard) =>
+      openMetricsChannel(task.directories, shard, (message) => {
+        if (message.kind === 'lag') this.lag.reported(shard, message.report, sharedMs());
+        else if (message.kind === 'push') clients?.take(message.push, sharedMs());
+      }),
+    );
     const note = (): void => {
       this.source.recent.note(sharedMs(), sumThreads(this.source.threads));
       for (const space of this.spaces) space.look();
@@ -43,24 +65,26 @@ class MetricsThread {
     note();
     this.timer = setInterval(note, noteIntervalMs);
     port.on('message', (command: MetricsCommand) => this.obey(command));
-    this.listen();
+    if (task.listener === null) this.report({ kind: 'listening', ports: [] });
+    else this.listen(task.listener);
+    // An error there ends the thread, which is then started again.
+    if (task.otlp !== null) void this.export(task.otlp);
     collectWhenIdle();
   }
 
-  private listen(): void {
-    const { host, port, allowedHosts } = this.task;
+  private listen({ host, port }: NonNullable<MetricsTask['listener']>): void {
     serveHttp({
       host,
       port,
-      allowedHosts,
-      respond: (path, accept) => this.respond(path, accept),
+      allowedHosts: this.task.allowedHosts,
+      respond: (path, accept) => (path === '/metrics' ? this.page(formatFor(accept)) : this.health(path)),
       failed: (error) =>
         this.report({ kind: 'failed', message: error instanceof Error ? String(error.stack) : String(error) }),
     }).then(
       (server) => {
         this.server = server;
         // The thread was told to end while it was starting.
-        if (this.isClosed) server.close();
+        if (this.closing.signal.aborted) server.close();
         this.report({ kind: 'listening', ports: [server.port] });
       },
       (error: Error) => {
@@ -70,19 +94,45 @@ class MetricsThread {
     );
   }
 
-  private respond(path: string, accept: string | undefined): HttpAnswer | undefined {
+  private async export(settings: OtlpSettings): Promise<void> {
+    const { exportMetrics } = await import('./otlp/exporter.ts');
+    const { nodeId, clusterId, version, startedAtMs } = this.task;
+    await exportMetrics({
+      ...settings,
+      resource: [
+        ['service.name', 'millrace'],
+        ['service.instance.id', String(nodeId)],
+        ['service.version', version],
+        ['kafka.cluster.id', clusterId],
+      ],
+      version,
+      startedAtMs,
+      signal: this.closing.signal,
+      counts: this.source.exports!,
+      collect: () => this.collect(),
+      warn: (reason) => this.report({ kind: 'warning', message: 'metrics could not be exported over OTLP', reason }),
+    });
+  }
+
+  private async page(format: ExpositionFormat): Promise<HttpAnswer> {
+    return { status: 200, contentType: contentType[format], body: pageOf(await this.collect(), format) };
+  }
+
+  private async collect(): Promise<MetricFamily[]> {
+    const { node } = this.source;
+    const answers = (shard: number): boolean =>
+      node.ofShard(shard, 'isAlive') === 1 && node.ofShard(shard, 'lateMs') <= limits.lateShardMs;
+    if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(answers));
     // Messages to this thread are taken first, because they may bring memory that rows already name.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.obey(next.message as MetricsCommand);
     }
-    const moment = { sharedMs: sharedMs(), wallMs: Date.now() };
-    if (path === '/metrics') {
-      const format = formatFor(accept);
-      const body = renderMetrics(format, this.source, processNumbers(this.task.startedAtMs), moment);
-      return { status: 200, contentType: contentType[format], body };
-    }
+    return renderMetrics(this.source, processNumbers(this.task.startedAtMs), now());
+  }
+
+  private health(path: string): HttpAnswer | undefined {
     if (path !== '/healthz') return undefined;
-    const health = healthOf(this.source, moment);
+    const health = healthOf(this.source, now());
     const status = health.status === 'ok' ? 200 : 503;
     return { status, contentType: 'application/json; charset=utf-8', body: `${JSON.stringify(health)}\n` };
   }
@@ -93,8 +143,9 @@ class MetricsThread {
   }
 
   private close(): void {
-    this.isClosed = true;
+    this.closing.abort();
     clearInterval(this.timer);
+    for (const channel of this.channels) channel.close();
     this.server?.close();
     this.port.close();
   }
@@ -104,9 +155,18 @@ class MetricsThread {
   }
 }
 
-function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): MetricsSource {
+function now(): MetricsMoment {
+  return { sharedMs: sharedMs(), wallMs: Date.now() };
+}
+
+async function clientMetricsOf({ mostClientSeries }: MetricsTask): Promise<ClientMetrics | undefined> {
+  if (mostClientSeries === null) return undefined;
+  return new ClientMetrics(mostClientSeries, (await import('./otlp/read-points.ts')).readPoints);
+}
+
+function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): Omit<MetricsSource, 'lag' | 'clients'> {
   const metadata = new SharedMetadata(task.metadata);
-  const { nodeId, clusterId, version, shards, listeners, mostPartitions } = task;
+  const { nodeId, clusterId, version, shards, listeners, mostPartitions, lagNames } = task;
   return {
     nodeId,
     clusterId,
@@ -114,6 +174,8 @@ function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): MetricsSour
     shards,
     listeners,
     mostPartitions,
+    lagNames,
+    exports: task.otlp === null ? undefined : { sent: 0, failed: 0 },
     threads: task.threads.map((cells) => new Float64Array(cells)),
     node: new NodeCells(task.node),
     metadata,
@@ -130,4 +192,5 @@ function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): MetricsSour
 }
 
 assert(parentPort !== null, 'the metrics thread is started by the coordinator');
-new MetricsThread(workerData as MetricsTask, parentPort);
+const task = workerData as MetricsTask;
+new MetricsThread(task, parentPort, await clientMetricsOf(task));

@@ -34,6 +34,7 @@ import { canDuplicateDescriptors } from '../native-bindings/descriptors.ts';
 import { recordWalk } from '../native-bindings/record-walk.ts';
 import { BackgroundPool } from './background.ts';
 import { controlCodec } from './control-codec.ts';
+import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
 import { ClientPatterns } from './patterns.ts';
 
 const idleCheckMs = 1000;
@@ -66,6 +67,7 @@ class ShardThread {
   private readonly logger;
   private readonly clientLog: ClientLog;
   private readonly tls: ThreadTls;
+  private readonly toMetrics: MetricsChannel;
   private listeners: Listener[] = [];
   private isClosing = false;
   /** False: messages of this Node cannot carry sockets. */
@@ -84,6 +86,9 @@ class ShardThread {
     const states = new Map(task.directories.map(({ path, state }) => [path, state]));
     this.jobs = new BackgroundPool(this.clientLog, states, task.logLevel);
     this.shard = this.createShard();
+    this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () =>
+      this.shard.watch.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report })),
+    );
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);
     this.pulseTimer = setInterval(() => this.shard.beat(), limits.pulseIntervalMs);
     task.port.on('message', (command: ShardCommand) => this.obey(command));
@@ -144,6 +149,7 @@ class ShardThread {
         : {}),
       askForCheckpoints: (which) => this.report({ kind: 'checkpoint', which }),
       logLost: (row) => this.report({ kind: 'logLost', row }),
+      clientPushed: (push) => this.toMetrics.postMessage({ kind: 'push', push }),
       volumeSpace,
       digests,
       tokenChecker: (settings) => tokenChecker(settings, logger),
@@ -287,6 +293,7 @@ class ShardThread {
 
   private close(): void {
     this.isClosing = true;
+    this.toMetrics.close();
     this.stopListening();
     this.shard.close((failedDirectories) => {
       clearInterval(this.idleTimer);

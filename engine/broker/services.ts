@@ -25,6 +25,7 @@ import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
+import type { Watch } from './watch.ts';
 
 /** What the handlers of a shard can use. */
 export interface BrokerServices {
@@ -42,6 +43,7 @@ export interface BrokerServices {
   readonly fetchSessions: FetchSessionCache;
   readonly longAnswers: LongAnswers;
   readonly lostClients?: LostClients;
+  readonly watch?: Watch;
   cluster(): ClusterView;
   config(): EffectiveBrokerConfig;
   /** A topic's own configuration, without inherited values. */

@@ -103,6 +103,8 @@ export class HttpThread {
       this.port = report.ports[0];
       this.first.resolve();
       logger.info({}, served(listeners.map((each, index) => httpAddress(each, report.ports[index]!))));
+    } else if (report.kind === 'warning') {
+      logger.warn({ reason: report.reason }, report.message);
     } else if (report.kind === 'failed') {
       logger.error({ reason: report.message }, `a request to the ${name} thread failed`);
     } else if (listeners.every(({ isDefault }) => isDefault)) {

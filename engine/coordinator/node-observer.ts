@@ -5,10 +5,13 @@ import { sharedMs } from '../io/clock.ts';
 import type { MetadataDescription, SegmentMessage } from '../metadata/columns/shared-metadata.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
+import type { ConfiguredHttpListener } from '../metadata/config/http-listeners.ts';
+import { otlpSettings } from '../metadata/config/otlp-settings.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { CommitTimes } from '../metrics/commit-times.ts';
 import { Metrics } from '../metrics/metrics.ts';
+import type { MetricsTask } from '../metrics/metrics-task.ts';
 import { brokerState, NodeCells } from '../metrics/node-cells.ts';
 import { missingVote } from '../quorum/missing-vote.ts';
 import { silentVoters } from '../quorum/quorum-description.ts';
@@ -91,16 +94,21 @@ export class NodeObserver {
     this.look();
     const { config, shards, failures, logger, metricsEntry } = this.options;
     const listener = config.metricsListener;
-    if (listener === null || metricsEntry === undefined) return;
+    const { values } = config;
+    const otlp = otlpSettings(values);
+    if ((listener === null && otlp === null) || metricsEntry === undefined) return;
+    const takesClients = values.boolean('millrace.metrics.clients.enable');
     const common = {
-      host: listener.host,
-      port: listener.port,
+      otlp,
       allowedHosts: allowedHosts(config),
       nodeId: config.nodeId,
       clusterId,
       version: millraceVersion(),
       shards,
-      mostPartitions: config.values.number('millrace.metrics.partitions.max'),
+      mostPartitions: values.number('millrace.metrics.partitions.max'),
+      measuresLag: values.number('millrace.metrics.lag.offsets.max') > 0,
+      lagNames: values.list('millrace.metrics.lag.names'),
+      mostClientSeries: takesClients ? values.number('millrace.metrics.clients.series.max') : null,
       startedAtMs: Math.round(performance.timeOrigin),
       listeners: listenersOf(config),
       threads: [...failures.metrics, this.metricsBuffer],
@@ -108,16 +116,22 @@ export class NodeObserver {
       replicationRates: failures.replicationRates,
       directories: directories.map(({ path, stateWord, logsWord }) => ({ path, state: stateWord, logs: logsWord })),
     };
-    const task = () => ({ ...common, metadata: metadata() });
+    const task = ([served]: readonly ConfiguredHttpListener[]): MetricsTask => ({
+      ...common,
+      listener: served ?? null,
+      metadata: metadata(),
+    });
     this.service = new HttpThread({
       name: 'metrics',
-      listeners: [listener],
+      listeners: listener === null ? [] : [listener],
+      ...(otlp !== null && { whenNeeded: () => Promise.resolve() }),
       entry: metricsEntry,
       logger,
       task,
       // Pages with many metrics are large.
       heapMb: 256,
-      served: ([address]) => `metrics on ${address}/metrics, health on /healthz`,
+      served: ([address]) =>
+        address === undefined ? 'metrics are exported over OTLP' : `metrics on ${address}/metrics, health on /healthz`,
       notServed: 'metrics are not served',
       key: 'millrace.metrics.listener',
     });
@@ -172,7 +186,8 @@ export class NodeObserver {
     cells.set('raftObservers', quorum?.observers.length ?? 0);
     cells.set('silentVoters', quorum === null ? 0 : silentVoters(quorum).length);
     cells.set('lacksVote', isController && missingVote(raft) !== null);
-    cells.set('minInsyncReplicas', this.minInsyncReplicas(image));
+    cells.set('minInsyncReplicas', this.topicDefault(image, 'min.insync.replicas'));
+    cells.set('retentionBytes', this.topicDefault(image, 'log.retention.bytes'));
     this.lookAtShards();
     cells.set('writtenAtMs', sharedMs());
   }
@@ -188,8 +203,7 @@ export class NodeObserver {
   }
 
   /** The current value for topics that have none of their own. */
-  private minInsyncReplicas({ committed }: MetadataImage): number {
-    const key = 'min.insync.replicas';
+  private topicDefault({ committed }: MetadataImage, key: string): number {
     const { nodeId, values } = this.options.config;
     const dynamic =
       committed.configs(configResourceType.broker, String(nodeId)).get(key) ??

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { isPortable } from '../../native-bindings/portable.ts';
 import { openFileLimit } from './open-files.ts';
 
@@ -9,6 +9,7 @@ export interface ProcessNumbers {
   readonly openFiles: number | undefined;
   readonly mostOpenFiles: number;
   readonly startedAtSeconds: number;
+  readonly io: ReadonlyMap<string, number>;
 }
 
 /** The system's figures for the whole process, whichever thread asks. */
@@ -20,7 +21,19 @@ export function processNumbers(startedAtMs: number): ProcessNumbers {
     openFiles: openFileCount(),
     mostOpenFiles: openFileLimit(),
     startedAtSeconds: startedAtMs / 1000,
+    io: ioCounters(),
   };
+}
+
+/** Linux has these unless it was built without them, or the process may not read them. */
+function ioCounters(): Map<string, number> {
+  try {
+    const lines = isPortable ? [] : readFileSync('/proc/self/io', 'latin1').matchAll(/^(\w+): (\d+)$/gm);
+    return new Map(Array.from(lines, ([, name, count]) => [name!, Number(count)]));
+  } catch (error) {
+    if (['ENOENT', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return new Map();
+    throw error;
+  }
 }
 
 /** Linux lists the open files; the one that is used for listing them is not counted. */

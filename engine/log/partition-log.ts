@@ -18,6 +18,7 @@ import type { AppendOrigin, ProducerState, ProducerVerdict } from './producer-st
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { advanceLogStart, retain, retentionDueMs } from './retention.ts';
 import { keepUp, renameDirectory, takeOver } from './take-over.ts';
+import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
 
@@ -242,6 +243,10 @@ export class PartitionLog {
   /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
     this.#whileGone((answer) => lookUpOffset(this.#state, timestampMs, answer), done);
+  }
+
+  timeAtOffset(offset: number, bound: number, done: LogDone<number>): void {
+    this.#whileGone((answer) => timeAtOffset(this.#state, offset, bound, answer), done);
   }
 
   /** False if `abortedTransactions` will certainly find none. */

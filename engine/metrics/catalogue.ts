@@ -16,7 +16,8 @@ export interface MetricDefinition {
  *   name | type | labels | what it says
  *
  * Kafka's own metrics have the names that its users know: those that the Prometheus JMX exporter makes of the names of
- * Apache Kafka's MBeans. Metrics about parts of Apache Kafka that Millrace does not have are left out.
+ * Apache Kafka's MBeans, and for lag those of kafka_exporter and Burrow.
+ * Metrics about parts of Apache Kafka that Millrace does not have are left out.
  */
 const table = `
 kafka_server_brokertopicmetrics_messagesin_total | counter | topic | Records appended; without a topic, of all topics.
@@ -46,6 +47,13 @@ kafka_server_followerreplication_byte_rate | gauge | | Bytes a second that throt
 kafka_server_replicafetchermanager_maxlag | gauge | | Committed records missing in the partition that is furthest behind its leader, as the fetchers last heard.
 kafka_server_replicamanager_offlinereplicacount | gauge | | Replicas of this node whose log directory is offline, or whose log could not be opened.
 kafka_server_kafkaserver_brokerstate | gauge | | 1 starting, 3 running, 6 leaving the cluster, 7 shutting down.
+kafka_server_kafkaserver_linux_disk_read_bytes | gauge | | Bytes that the process has had read from disks. This and the next six are from /proc/self/io (KIP-1291).
+kafka_server_kafkaserver_linux_disk_write_bytes | gauge | | Bytes that the process has had written to disks.
+kafka_server_kafkaserver_linux_disk_cancelled_write_bytes | gauge | | Bytes that were to be written, and were deleted before.
+kafka_server_kafkaserver_linux_disk_rchar | gauge | | Bytes that the process has read, from the page cache too.
+kafka_server_kafkaserver_linux_disk_wchar | gauge | | Bytes that the process has written, to the page cache too.
+kafka_server_kafkaserver_linux_disk_syscr | gauge | | System calls that read.
+kafka_server_kafkaserver_linux_disk_syscw | gauge | | System calls that write.
 kafka_server_broker_metadata_metrics_last_applied_record_offset | gauge | | Offset of the newest metadata record that all shards have applied.
 kafka_server_delayedoperationpurgatory_purgatorysize | gauge | delayedOperation | Requests that wait for something to happen.
 kafka_server_fetchsessioncache_numincrementalfetchsessions | gauge | | Fetch sessions that are kept.
@@ -71,6 +79,24 @@ kafka_server_group_coordinator_metrics_share_group_rebalance_count | gauge | | R
 kafka_server_share_coordinator_metrics_write_total | counter | | Records of share state that the share coordinators of this node have written.
 kafka_server_group_coordinator_metrics_offset_expiration_count | gauge | | Offsets that expired since the node started.
 kafka_server_group_coordinator_metrics_offset_deletion_count | gauge | | Offsets that administrators deleted since the node started.
+kafka_consumergroup_lag | gauge | consumergroup, topic, partition | Offsets between the group's committed offset and the high watermark.
+kafka_consumergroup_lag_sum | gauge | consumergroup, topic | The same, added up over the partitions of the topic.
+kafka_consumergroup_lag_seconds | gauge | consumergroup, topic, partition | The age of the first record from the committed offset on, by its timestamp; 0 if there is none.
+kafka_consumergroup_max_lag_seconds | gauge | consumergroup | The greatest such age in all partitions of the group.
+kafka_consumergroup_current_offset | gauge | consumergroup, topic, partition | The offset that the group has committed.
+kafka_consumergroup_current_offset_sum | gauge | consumergroup, topic | The same, added up over the partitions of the topic.
+kafka_consumergroup_members | gauge | consumergroup | Members of the group.
+kafka_topic_partition_current_offset | gauge | topic, partition | The high watermark of a partition that this node leads.
+kafka_sharegroup_lag | gauge | sharegroup, topic, partition | Offsets below the high watermark that the share group has not finished.
+kafka_sharegroup_lag_sum | gauge | sharegroup, topic | The same, added up over the partitions whose state this node keeps.
+kafka_sharegroup_lag_seconds | gauge | sharegroup, topic, partition | The age of the first record that the share group has not finished; 0 if there is none.
+kafka_sharegroup_max_lag_seconds | gauge | sharegroup | The greatest such age in the partitions whose state this node keeps.
+burrow_kafka_consumer_lag_total | gauge | cluster, consumer_group | The lag of all partitions of the group, if millrace.metrics.lag.names has burrow.
+burrow_kafka_consumer_partition_lag | gauge | cluster, consumer_group, topic, partition | The same as kafka_consumergroup_lag, under Burrow's name.
+burrow_kafka_consumer_current_offset | gauge | cluster, consumer_group, topic, partition | The same as kafka_consumergroup_current_offset, under Burrow's name.
+millrace_lag_offsets_left_out | gauge | | Committed offsets whose lag is not measured, because there are more than millrace.metrics.lag.offsets.max.
+millrace_lag_offsets_unanswered | gauge | | Committed offsets whose lag is unknown, because their partition has no leader or the leader did not answer.
+millrace_lag_samples_left_out | gauge | | Partitions of groups whose lag counts in sums only, because there are more than millrace.metrics.partitions.max.
 kafka_controller_kafkacontroller_activecontrollercount | gauge | | 1 on the node that is the active controller.
 kafka_controller_kafkacontroller_activebrokercount | gauge | | Brokers that are registered and not fenced.
 kafka_controller_kafkacontroller_fencedbrokercount | gauge | | Brokers that are registered and fenced.
@@ -86,6 +112,7 @@ kafka_controller_kafkacontroller_lastcommittedrecordoffset | gauge | | Offset of
 kafka_log_logmanager_offlinelogdirectorycount | gauge | | Log directories that are offline.
 kafka_log_logmanager_logdirectoryoffline | gauge | logDirectory | 1 where the log directory is offline.
 kafka_log_log_size | gauge | topic, partition | Bytes of the partition's log on this node.
+kafka_log_log_retentionsizein_percent | gauge | topic, partition | The size of the log in percent of retention.bytes; 0 without such a limit (KIP-1257).
 kafka_log_log_logstartoffset | gauge | topic, partition | First offset of the log.
 kafka_log_log_logendoffset | gauge | topic, partition | Offset that the next record gets.
 kafka_log_logcleanermanager_max_dirty_percent | gauge | | Dirty part of the dirtiest compacted log, in percent, as the cleaner last saw it.
@@ -127,6 +154,8 @@ millrace_connections_refused_total | counter | | Connections closed at once beca
 millrace_controller_without_vote | gauge | | 1 on a controller that has no vote in the metadata quorum, for example since it lost its disk. The log and millrace status name the cure.
 millrace_silent_voters | gauge | | Voters that have not asked the active controller for records in the last ten seconds.
 millrace_partitions_left_out | gauge | | Partitions with a log but without metrics of their own, because there are more than millrace.metrics.partitions.max.
+millrace_client_pushes_total | counter | result | Pushes of clients' metrics: accepted, partial (some metrics found no room) or unreadable.
+millrace_otlp_exports_total | counter | result | Exports over OTLP: sent or failed.
 millrace_log_directory_total_bytes | gauge | logDirectory | Size of the file system that holds the log directory.
 millrace_log_directory_usable_bytes | gauge | logDirectory | Bytes that the node can still write there, looked up twice a minute.
 millrace_log_directory_logs | gauge | logDirectory | Logs in the directory.

@@ -7,6 +7,7 @@ import type { Sums } from './recent.ts';
 import { sumKey } from './thread-sums.ts';
 
 const controller = 'kafka_controller_kafkacontroller_';
+const ioCounters = ['read_bytes', 'write_bytes', 'cancelled_write_bytes', 'rchar', 'wchar', 'syscr', 'syscw'];
 const raft = 'kafka_server_raft_metrics_';
 
 export function collectNode(out: Exposition, source: MetricsSource, sums: Sums, moment: MetricsMoment): void {
@@ -80,4 +81,15 @@ export function collectProcess(out: Exposition, facts: ProcessFacts): void {
   if (facts.openFiles !== undefined) out.single('process_open_fds', facts.openFiles);
   out.single('process_max_fds', facts.mostOpenFiles);
   out.single('process_start_time_seconds', facts.startedAtSeconds);
+  for (const name of ioCounters) {
+    const value = facts.io.get(name);
+    if (value !== undefined) out.single(`kafka_server_kafkaserver_linux_disk_${name}`, value);
+  }
+}
+
+export function collectTelemetry(out: Exposition, { clients, exports }: MetricsSource): void {
+  out.begin('millrace_client_pushes_total');
+  for (const [result, count] of Object.entries(clients?.pushes ?? {})) out.sample(count, result);
+  out.begin('millrace_otlp_exports_total');
+  for (const [result, count] of Object.entries(exports ?? {})) out.sample(count, result);
 }

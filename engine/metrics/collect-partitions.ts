@@ -23,6 +23,10 @@ interface LogSample {
   readonly end: number;
   /** Negative: unknown, because the log was not opened yet. */
   readonly bytes: number;
+  /** Negative: there is no limit. */
+  readonly retentionBytes: number;
+  /** Null: another node leads the partition. */
+  readonly highWatermark: number | null;
 }
 
 /** Writes the metrics that one walk over the partitions gives. */
@@ -61,6 +65,8 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
       start: int64In(runtimeWords, runtimeColumn.logStartOffset),
       end: int64In(runtimeWords, runtimeColumn.logEndOffset),
       bytes: int64In(runtimeWords, runtimeColumn.sizeBytes),
+      retentionBytes: topic.retentionBytes ?? source.node.get('retentionBytes'),
+      highWatermark: facts.leader === source.nodeId ? int64In(runtimeWords, runtimeColumn.highWatermark) : null,
     });
   });
   let topics = 0;
@@ -105,6 +111,14 @@ function writeTotals(out: Exposition, totals: PartitionTotals): void {
 function writeLogs(out: Exposition, logs: readonly LogSample[]): void {
   out.begin('kafka_log_log_size');
   for (const { topic, partition, bytes } of logs) if (bytes >= 0) out.sample(bytes, topic, partition);
+  out.begin('kafka_log_log_retentionsizein_percent');
+  for (const { topic, partition, bytes, retentionBytes } of logs) {
+    if (bytes >= 0) out.sample(retentionBytes > 0 ? Math.floor((100 * bytes) / retentionBytes) : 0, topic, partition);
+  }
+  out.begin('kafka_topic_partition_current_offset');
+  for (const { topic, partition, highWatermark } of logs) {
+    if (highWatermark !== null) out.sample(highWatermark, topic, partition);
+  }
   out.begin('kafka_log_log_logstartoffset');
   for (const { topic, partition, start } of logs) out.sample(start, topic, partition);
   out.begin('kafka_log_log_logendoffset');

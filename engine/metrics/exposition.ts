@@ -13,24 +13,36 @@ export function formatFor(accept: string | undefined): ExpositionFormat {
   return accept?.includes('application/openmetrics-text') === true ? 'openmetrics' : 'text';
 }
 
-/** Writes metrics in Prometheus' text format 0.0.4, or in OpenMetrics 1.0. Metrics without samples are left out. */
-export class Exposition {
-  private readonly format: ExpositionFormat;
-  private readonly lines: string[] = [];
-  private readonly begun = new Set<string>();
-  private current: MetricDefinition | undefined;
-  private isHeaded = false;
+export type Label = readonly [name: string, value: string];
 
-  constructor(format: ExpositionFormat) {
-    this.format = format;
+export interface Sample {
+  /** What follows the metric's name: `_bucket`, `_sum`, `_count`, `_info`, or nothing. */
+  readonly suffix: string;
+  readonly labels: readonly Label[];
+  readonly value: number;
+}
+
+/** A metric with its samples. A histogram or a summary has its parts in a row, with `_count` last. */
+export interface MetricFamily extends Omit<MetricDefinition, 'labels'> {
+  readonly samples: Sample[];
+}
+
+/** Collects the samples of metrics. */
+export class Exposition {
+  private readonly byName = new Map<string, MetricFamily>();
+  private current: { readonly family: MetricFamily; readonly labels: readonly string[] } | undefined;
+
+  /** Metrics without samples are left out. */
+  get families(): MetricFamily[] {
+    return [...this.byName.values()].filter(({ samples }) => samples.length > 0);
   }
 
   /** Begins a metric of the catalogue. To be called once for each. */
   begin(name: string): this {
-    this.current = metricDefinition(name);
-    assert(!this.begun.has(name), `${name} is written twice`);
-    this.begun.add(name);
-    this.isHeaded = false;
+    const { labels, ...definition } = metricDefinition(name);
+    assert(!this.byName.has(name), `${name} is written twice`);
+    this.current = { family: { ...definition, samples: [] }, labels };
+    this.byName.set(name, this.current.family);
     return this;
   }
 
@@ -39,7 +51,7 @@ export class Exposition {
    * out.
    */
   sample(value: number, ...labels: readonly (string | number)[]): this {
-    return this.line(this.sampleName(), value, labels);
+    return this.part(this.current?.family.type === 'info' ? '_info' : '', value, labels);
   }
 
   /** Writes a metric that has one sample. */
@@ -48,49 +60,35 @@ export class Exposition {
   }
 
   /** Writes one part of a histogram or a summary, with one more label if given. */
-  part(suffix: string, value: number, labels: readonly (string | number)[], more?: readonly [string, string]): this {
-    return this.line(`${this.definition.name}${suffix}`, value, labels, more);
-  }
-
-  toString(): string {
-    const end = this.format === 'openmetrics' ? '# EOF\n' : '';
-    return `${this.lines.join('')}${end}`;
-  }
-
-  private get definition(): MetricDefinition {
-    assert(this.current !== undefined, 'a sample without a metric');
-    return this.current;
-  }
-
-  private sampleName(): string {
-    const { name, type } = this.definition;
-    return type === 'info' ? `${name}_info` : name;
-  }
-
-  private line(
-    name: string,
-    value: number,
-    labels: readonly (string | number)[],
-    more?: readonly [string, string],
-  ): this {
-    this.head();
-    const pairs = labels.map((label, index) => `${this.definition.labels[index]}="${escapeLabel(String(label))}"`);
-    if (more !== undefined) pairs.push(`${more[0]}="${escapeLabel(more[1])}"`);
-    this.lines.push(`${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatNumber(value)}\n`);
+  part(suffix: string, value: number, values: readonly (string | number)[], more?: Label): this {
+    const { current } = this;
+    assert(current !== undefined, 'a sample without a metric');
+    const labels = values.map((label, index): Label => [current.labels[index]!, String(label)]);
+    if (more !== undefined) labels.push(more);
+    current.family.samples.push({ suffix, labels, value });
     return this;
   }
+}
 
-  private head(): void {
-    if (this.isHeaded) return;
-    this.isHeaded = true;
-    const { name, type, help } = this.definition;
-    const isOpen = this.format === 'openmetrics';
-    // OpenMetrics names the family, and samples add endings to it; the older format names the samples.
-    const family = isOpen ? name.replace(/_total$/, '') : this.sampleName();
-    const shownType = type === 'info' && !isOpen ? 'gauge' : type;
-    const text = isOpen ? escapeLabel(help) : escapeHelp(help);
-    this.lines.push(`# HELP ${family} ${text}\n# TYPE ${family} ${shownType}\n`);
+/** A page in Prometheus' text format 0.0.4, or in OpenMetrics 1.0. */
+export function pageOf(families: readonly MetricFamily[], format: ExpositionFormat): string {
+  const isOpen = format === 'openmetrics';
+  const lines: string[] = [];
+  for (const family of families) {
+    lines.push(headOf(family, isOpen));
+    for (const { suffix, labels, value } of family.samples) {
+      const pairs = labels.map(([name, text]) => `${name}="${escapeLabel(text)}"`);
+      lines.push(`${family.name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatNumber(value)}\n`);
+    }
   }
+  return `${lines.join('')}${isOpen ? '# EOF\n' : ''}`;
+}
+
+/** OpenMetrics names the family, and samples add endings to it; the older format names the samples. */
+function headOf({ name, type, help }: MetricFamily, isOpen: boolean): string {
+  const head = (shown: string, text: string, kind: string) => `# HELP ${shown} ${text}\n# TYPE ${shown} ${kind}\n`;
+  if (isOpen) return head(type === 'counter' ? name.replace(/_total$/, '') : name, escapeLabel(help), type);
+  return type === 'info' ? head(`${name}_info`, escapeHelp(help), 'gauge') : head(name, escapeHelp(help), type);
 }
 
 function escapeHelp(text: string): string {

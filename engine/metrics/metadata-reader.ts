@@ -10,6 +10,7 @@ export interface MeasuredTopic {
   readonly generation: number;
   /** Undefined if the topic has no value of its own. */
   readonly minInsyncReplicas: number | undefined;
+  readonly retentionBytes: number | undefined;
 }
 
 export interface PartitionFacts {
@@ -89,12 +90,14 @@ export class MetadataReader {
     const config = bytes.view(configRef).slice();
     const sequence = words[rowWord.sequence]!;
     if (topics.sequenceOf(row) !== sequence) return undefined;
-    const minInsync = decodeTopicConfig(config).get('min.insync.replicas');
+    const own = decodeTopicConfig(config);
+    const numberOf = (key: string): number | undefined => (own.has(key) ? Number(own.get(key)) : undefined);
     return {
       sequence,
       name: String.fromCharCode(...name),
       generation: words[topicColumn.generation]!,
-      minInsyncReplicas: minInsync === undefined ? undefined : Number(minInsync),
+      minInsyncReplicas: numberOf('min.insync.replicas'),
+      retentionBytes: numberOf('retention.bytes'),
     };
   }
 

@@ -1,5 +1,7 @@
 import type { NodeId } from '../base/brands.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import type { ClientMetrics } from './client-metrics.ts';
+import type { LagReport } from './lag.ts';
 import type { MetadataReader } from './metadata-reader.ts';
 import type { NodeCells } from './node-cells.ts';
 import type { Recent } from './recent.ts';
@@ -22,6 +24,13 @@ export interface MetricsSource {
   readonly directories: readonly DirectorySource[];
   /** How many partitions get metrics of their own. */
   readonly mostPartitions: number;
+  /** The programs whose names the metrics of lag have. */
+  readonly lagNames: readonly string[];
+  lag(sharedMs: number): LagReport;
+  /** Absent unless the node takes the metrics of clients. */
+  readonly clients: ClientMetrics | undefined;
+  /** Absent unless metrics are exported over OTLP. */
+  readonly exports: { sent: number; failed: number } | undefined;
 }
 
 /** Bytes a second of throttled replication (KIP-73). */
@@ -46,6 +55,8 @@ export interface ProcessFacts {
   readonly openFiles: number | undefined;
   readonly mostOpenFiles: number;
   readonly startedAtSeconds: number;
+  /** The counters in /proc/self/io; empty if the system has none. */
+  readonly io: ReadonlyMap<string, number>;
 }
 
 /** The time of the scrape. */

@@ -1,11 +1,13 @@
 import type { NodeId } from '../base/brands.ts';
 import type { MetadataDescription, SegmentMessage } from '../metadata/columns/shared-metadata.ts';
+import type { OtlpSettings } from '../metadata/config/otlp-settings.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 
 /** The start data of the thread that serves metrics: plain data and shared memory. */
 export interface MetricsTask {
-  readonly host: string;
-  readonly port: number;
+  /** Null: metrics are only exported. */
+  readonly listener: { readonly host: string; readonly port: number } | null;
+  readonly otlp: OtlpSettings | null;
   /** Names under which the address also answers. */
   readonly allowedHosts: readonly string[];
   readonly nodeId: NodeId;
@@ -13,6 +15,10 @@ export interface MetricsTask {
   readonly version: string;
   readonly shards: number;
   readonly mostPartitions: number;
+  readonly measuresLag: boolean;
+  readonly lagNames: readonly string[];
+  /** Null: the node takes no metrics of clients. */
+  readonly mostClientSeries: number | null;
   /** When the process started, in milliseconds since 1970. */
   readonly startedAtMs: number;
   readonly listeners: readonly string[];

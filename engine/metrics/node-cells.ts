@@ -25,8 +25,9 @@ const nodeFields = [
   'lacksVote',
   /** Since this process started. */
   'uncleanElections',
-  /** The value for topics that have none of their own. */
+  /** The values for topics that have none of their own. */
   'minInsyncReplicas',
+  'retentionBytes',
 ] as const;
 
 const shardFields = ['lateMs', 'isAlive', 'deaths'] as const;

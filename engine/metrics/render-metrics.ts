@@ -1,20 +1,16 @@
 import { collectGroups } from './collect-groups.ts';
-import { collectLogs, collectNode, collectProcess } from './collect-node.ts';
+import { collectLag } from './collect-lag.ts';
+import { collectLogs, collectNode, collectProcess, collectTelemetry } from './collect-node.ts';
 import { collectPartitions } from './collect-partitions.ts';
 import { collectCleaner, collectShards } from './collect-shards.ts';
 import { collectRequests, collectTopics } from './collect-traffic.ts';
-import { Exposition, type ExpositionFormat } from './exposition.ts';
+import { Exposition, type MetricFamily } from './exposition.ts';
 import type { MetricsMoment, MetricsSource, ProcessFacts } from './metrics-source.ts';
 import { sumThreads } from './thread-sums.ts';
 
-/** Writes the page of metrics from shared memory as it is now. */
-export function renderMetrics(
-  format: ExpositionFormat,
-  source: MetricsSource,
-  facts: ProcessFacts,
-  moment: MetricsMoment,
-): string {
-  const out = new Exposition(format);
+/** All metrics, from shared memory as it is now and from what shards and clients have reported. */
+export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment: MetricsMoment): MetricFamily[] {
+  const out = new Exposition();
   const sums = sumThreads(source.threads);
   collectTopics(out, source);
   collectRequests(out, source, sums);
@@ -22,11 +18,13 @@ export function renderMetrics(
   if (source.shards > 0) {
     collectPartitions(out, source);
     collectGroups(out, source);
+    collectLag(out, source, source.lag(moment.sharedMs));
     collectCleaner(out, source);
   }
   collectNode(out, source, sums, moment);
   collectLogs(out, source, sums);
   collectShards(out, source, sums);
   collectProcess(out, facts);
-  return out.toString();
+  collectTelemetry(out, source);
+  return [...out.families, ...(source.clients?.families(moment.sharedMs) ?? [])];
 }

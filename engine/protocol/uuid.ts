@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 import { ProtocolError } from './protocol-error.ts';
 
 /** Uuids that mean something to Kafka and are never handed out (KIP-516, KIP-595, KIP-858). */
-const reservedUuid = {
+export const reservedUuid = {
   /** None. */
   zero: 'AAAAAAAAAAAAAAAAAAAAAA',
   /** The metadata log's topic id. */

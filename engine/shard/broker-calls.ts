@@ -14,6 +14,8 @@ import type { Connect } from './partitions/replica-fetchers.ts';
 
 export interface BrokerCallsOptions {
   readonly nodeId: NodeId;
+  /** The end of the client id. */
+  readonly purpose?: string;
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly connect: Connect;
@@ -87,7 +89,7 @@ export class BrokerCalls {
     const client = new RpcClient({
       connect: (events, connected) => connect(host, port, events, connected),
       clock,
-      clientId: `broker-${nodeId}-txn`,
+      clientId: `broker-${nodeId}-${this.options.purpose ?? 'txn'}`,
       maxResponseBytes: Math.min(answerBytes, limits.oversizeBytes),
       logIn,
     });

@@ -9,6 +9,7 @@ import { ProducerIds } from '../broker/producer-ids.ts';
 import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { MarkerQuestion, TransactionAnswer } from '../broker/transaction-questions.ts';
+import type { Watch } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -46,6 +47,7 @@ export interface ServiceParts {
   readonly calls: BrokerCalls | undefined;
   readonly shareState: BrokerServices['shareState'];
   readonly credentials: CredentialTable;
+  readonly watch: Watch;
   cluster(): ClusterView;
   /** The ids of the log directories, by index; undefined if one is not known. */
   directoryIds(): readonly (DirectoryId | undefined)[];
@@ -76,6 +78,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     longAnswers: new LongAnswers(environment.clock),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,
+    watch: parts.watch,
     cluster: () => parts.cluster(),
     config: () => config.effective,
     topicOverrides: (row) => environment.decodeOverrides(metadata.topics.configOf(row)),

@@ -12,6 +12,7 @@ import type { AssignedPartitions, AssignmentTask } from '../groups/consumer/assi
 import type { CleaningJobs } from '../log/compaction/cleaning-request.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
+import type { ClientPush } from '../protocol/client-push.ts';
 import type { BatchJobs, CheckpointFiles } from '../replica/host.ts';
 import type { LogDirectory } from '../replica/log-directory.ts';
 import type { OpenLog } from '../security/audit.ts';
@@ -94,6 +95,8 @@ export interface ShardEnvironment {
   readonly askForCheckpoints?: (which: CheckpointFiles) => void;
   /** Has the controller told soon that a log cannot be opened. */
   readonly logLost?: (row: PartitionRow) => void;
+  /** Passes the metrics of a client to the thread that serves metrics. */
+  readonly clientPushed?: (push: ClientPush) => void;
   readonly digests: Digests;
   /** Makes the checker of OAuth tokens for a listener. */
   readonly tokenChecker: (settings: OauthSettings) => TokenChecker;

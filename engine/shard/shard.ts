@@ -55,6 +55,7 @@ import type { ShareStateQuestion } from './share-state/local-coordinators.ts';
 import { ShardShareState } from './share-state/shard-share-state.ts';
 import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
 import { ShardTransactions } from './transactions/shard-transactions.ts';
+import { ShardWatch, type WatchQuestion } from './watch/shard-watch.ts';
 
 /** What other threads ask this one. */
 type Question = PartitionQuestion | GroupQuestion | TransactionQuestion | MarkerQuestion | ShareStateQuestion;
@@ -66,7 +67,7 @@ export class Shard {
   readonly config: ShardConfig;
   private readonly start: ShardStart;
   private readonly environment: ShardEnvironment;
-  private readonly metadata: SharedMetadata;
+  readonly metadata: SharedMetadata;
   private readonly mesh: Mesh;
   private readonly turn: Turn;
   private readonly metrics: Metrics;
@@ -83,13 +84,14 @@ export class Shard {
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
   readonly shareState: ShardShareState;
-  private readonly questions: Questions;
+  readonly watch: ShardWatch;
+  readonly questions: Questions;
   private readonly forwarder: Forwarder;
   private readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly resourceConfigs = new ResourceConfigTable();
   readonly credentials = new CredentialTable();
   readonly access: ShardAccess;
-  private readonly slices: Slices;
+  readonly slices: Slices;
   private readonly deltas: ShardDeltas;
   private cluster: ClusterView;
   private dirty: { submit(): void }[] = [];
@@ -151,6 +153,7 @@ export class Shard {
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
     this.questions = new Questions(this.mesh, (question, answer) => this.answer(question as Question, answer));
     this.forwarder = new Forwarder(this.mesh, start.shards);
+    this.watch = new ShardWatch(this, start, environment, () => this.cluster);
     this.connections = this.createConnections(ingress, requestTurn);
     const sleeper = new Sleeper(memory.mesh.doorbells, memory.mesh.self, requestTurn);
     this.turn = new Turn(
@@ -266,6 +269,7 @@ export class Shard {
     this.groups.close();
     this.transactions.close();
     this.shareState.close();
+    this.watch.close();
     this.replication.fetchers?.close();
     const unrecovered = [...this.upkeep.unrecoveredDirectories];
     this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
@@ -426,6 +430,7 @@ export class Shard {
       access,
       calls: this.transactions.calls,
       shareState: this.shareState.client,
+      watch: this.watch,
       credentials,
       cluster: () => this.cluster,
       directoryIds: () => this.replicas.choice.ids,
@@ -474,7 +479,8 @@ export class Shard {
     this.cluster = cluster ?? { ...this.cluster, featuresEpoch: imageOffset };
   }
 
-  private answer(question: Question, answer: (answer: unknown) => void): (() => void) | undefined {
+  private answer(question: Question | WatchQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
+    if (question.kind === 'watch') return this.watch.answer(question, answer);
     if (question.kind === 'groups') return this.groups.ask(question, answer);
     if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);
     if (question.kind === 'transactions' || question.kind === 'markers') {

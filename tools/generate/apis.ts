@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Api, lackOfCheck } from '../../engine/broker/api.ts';
-import { brokerApis } from '../../engine/broker/handlers/table.ts';
+import { brokerApis, telemetryApis } from '../../engine/broker/handlers/table.ts';
 import { decidedApis } from '../../engine/controller/api-calls.ts';
 import { controllerApis } from '../../engine/controller-access/listener/controller-table.ts';
 import { apiRow } from '../../engine/protocol/api-table.ts';
@@ -57,6 +57,7 @@ export function renderApisPage(): string {
   return [
     ...introduction,
     ...section("Brokers' listeners", brokerRows, 'minVersion', 'maxVersion'),
+    ...section("Brokers' listeners, with `millrace.metrics.clients.enable`", telemetryApis, 'minVersion', 'maxVersion'),
     ...section("Controllers' listeners", controllerApis, 'stableMinVersion', 'stableMaxVersion'),
   ].join('\n');
 }

@@ -15,6 +15,7 @@ const introduction = [
   '',
   '- Metrics whose names begin with `kafka_` are those of Apache Kafka, under the names that the Prometheus JMX exporter',
   '  gives them. What Apache Kafka measures in machinery that is not here has no metric.',
+  "  The names for [lag](monitoring.md#consumer-lag) follow kafka_exporter's.",
   '- Quantiles are of the last five minutes. A time is measured from the read that completed a request to the step in',
   '  which its answer is handed to the socket; both are looked up once for all requests that they concern.',
   "- A metric without samples is left out. A deleted topic's counters go with it; all others go on over the death of a shard.",
@@ -28,9 +29,10 @@ const parts: readonly (readonly [title: string, pattern: RegExp])[] = [
   ['Requests', /^kafka_network_requestmetrics|^millrace_request_duration/],
   ['The broker', /^kafka_server_(?!brokertopicmetrics|raft|group)|^kafka_network_socketserver/],
   ['Consumer groups', /^kafka_coordinator_group|^kafka_server_group/],
+  ['Lag', /^kafka_(consumergroup|sharegroup|topic)_|^burrow_|^millrace_lag_/],
   ['The controller and the metadata quorum', /^kafka_controller_|^kafka_server_raft/],
   ['Logs', /^kafka_log_/],
-  ["Millrace's own", /^millrace_(?!request_duration)/],
+  ["Millrace's own", /^millrace_(?!request_duration|lag_)/],
   ['The process', /^process_/],
 ];
 

@@ -293,6 +293,7 @@ class ServedProduce extends ProduceCall {
     const { request, services, results, acks } = this;
     const { exchange } = request;
     for (const result of results) count(services, result);
+    services.watch?.traffic?.countProduce(request, results, this.words);
     const throttleMs = throttle(services.quotas, request, 'producer_byte_rate', this.requestBytes);
     if (acks === 0) {
       // With acks=0 there is no answer: the client learns of a failure because its connection is closed.

@@ -351,6 +351,7 @@ function answer(
   responseWriter.end(hints?.endpoints ?? []);
   services.metrics.countError(request.api.key, 0);
   for (const target of targets) if (target !== undefined) count(services, target, context.reader);
+  services.watch?.traffic?.countFetch(request, targets);
   noteHome(request, context, targets);
   const fetched = targets.filter((target): target is FetchTarget => target?.records !== undefined);
   for (const target of fetched) {

@@ -83,12 +83,15 @@ import { handleDescribeTransactions } from './65-describe-transactions.ts';
 import { handleListTransactions } from './66-list-transactions.ts';
 import { handleConsumerGroupHeartbeat } from './68-consumer-group-heartbeat.ts';
 import { handleConsumerGroupDescribe } from './69-consumer-group-describe.ts';
+import { handleGetTelemetrySubscriptions } from './71-get-telemetry-subscriptions.ts';
+import { handlePushTelemetry } from './72-push-telemetry.ts';
 import { handleListConfigResources } from './74-list-config-resources.ts';
 import { handleDescribeTopicPartitions } from './75-describe-topic-partitions.ts';
 import { absentBrokerApis } from './absent-features.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
 import { shareGroupApis } from './share-group-rows.ts';
+import { orLoad, orUnreadTimes } from './watch-fields.ts';
 import { withDirectories } from './with-directories.ts';
 
 const readGroup = needs('Read', 'Group');
@@ -128,7 +131,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.ListOffsets,
     authorise: checkedBy(checkListOffsets, describeTopic),
-    handler: decoded(handleListOffsets),
+    handler: decoded(orUnreadTimes(handleListOffsets)),
   },
   {
     key: apiKey.Metadata,
@@ -258,7 +261,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.DescribeLogDirs,
     authorise: describeCluster,
-    handler: decoded(withDirectories(handleDescribeLogDirs)),
+    handler: decoded(orLoad(withDirectories(handleDescribeLogDirs))),
   },
   {
     key: apiKey.CreateDelegationToken,
@@ -335,10 +338,16 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   ...absentBrokerApis,
 ];
 
+/** Served and named only with `millrace.metrics.clients.enable`, as Apache Kafka names them only with a plug-in. */
+export const telemetryApis: readonly Api<BrokerServices>[] = [
+  { key: apiKey.GetTelemetrySubscriptions, authorise: nothing, handler: decoded(handleGetTelemetrySubscriptions) },
+  { key: apiKey.PushTelemetry, authorise: nothing, handler: decoded(handlePushTelemetry) },
+];
+
 /** The handlers of a shard. */
 export function brokerHandlers(services: BrokerServices): ApiHandler[] {
   return handlersOf(
-    brokerApis,
+    services.watch?.telemetry === undefined ? brokerApis : [...brokerApis, ...telemetryApis],
     namedRow,
     services,
     {

@@ -20,7 +20,7 @@ export interface HttpServerOptions {
   /** Names besides those of this machine under which a loopback address also answers. */
   readonly allowedHosts?: readonly string[];
   /** Answers GET for a path, without its query; undefined if there is no such page. */
-  readonly respond: (path: string, accept: string | undefined) => HttpAnswer | undefined;
+  readonly respond: (path: string, accept: string | undefined) => HttpAnswer | Promise<HttpAnswer> | undefined;
   /** Gets the error if a page could not be made, or a connection could not be accepted. */
   readonly failed: (error: unknown) => void;
 }
@@ -46,7 +46,7 @@ export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
       keepAliveTimeout: idleMs,
       connectionsCheckingInterval: headersMs / 4,
     },
-    (request, response) => answer(options, request, response),
+    (request, response) => void answer(options, request, response),
   );
   server.maxConnections = connections;
   server.maxRequestsPerSocket = requestsPerConnection;
@@ -84,7 +84,7 @@ function bind(server: Server, { host, port, failed }: HttpServerOptions): Promis
   });
 }
 
-function answer(options: HttpServerOptions, request: IncomingMessage, response: ServerResponse): void {
+async function answer(options: HttpServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, headers } = request;
   // A client that does not read its answer, or reads very slowly, would keep it in memory.
   const limit = setTimeout(() => response.destroy(), httpLimits.requestMs);
@@ -103,7 +103,7 @@ function answer(options: HttpServerOptions, request: IncomingMessage, response: 
   }
   const [path] = (request.url ?? '').split('?', 1);
   try {
-    const page = options.respond(path ?? '', headers.accept);
+    const page = await options.respond(path ?? '', headers.accept);
     send(response, page ?? { status: 404, contentType: plain, body: 'no such page\n' });
   } catch (error) {
     options.failed(error);

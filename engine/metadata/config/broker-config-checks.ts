@@ -4,6 +4,7 @@ import type { BrokerConfig } from './broker-config.ts';
 import { brokerKeys } from './definitions.ts';
 import { groupRangeError } from './group-ranges.ts';
 import { httpAddress } from './http-listeners.ts';
+import { otlpSettings } from './otlp-settings.ts';
 import { listenerOverride } from './synonyms.ts';
 import { ConfigError } from './types.ts';
 import { type ConfigValues, parseValue } from './values.ts';
@@ -27,6 +28,7 @@ export function checkBrokerConfig(config: BrokerConfig): void {
   checkEarlyListeners(config);
   checkSuperUsers(config);
   checkGateway(config);
+  otlpSettings(config.values);
   checkDirectories(config);
   checkLimits(config);
   const error = groupRangeError(config.values);

@@ -26,8 +26,9 @@ test('names, types and labels of metrics are those that boards are built on', ()
 
 test('names and labels are written as Prometheus wants them', () => {
   for (const { name, type, labels, help } of metricDefinitions) {
-    assert.match(name, /^(kafka|millrace|process)_[a-z0-9_]+$/);
-    assert.equal(name.endsWith('_total'), type === 'counter', name);
+    assert.match(name, /^(kafka|burrow|millrace|process)_[a-z0-9_]+$/);
+    // Burrow has a gauge with this ending.
+    if (!name.startsWith('burrow_')) assert.equal(name.endsWith('_total'), type === 'counter', name);
     for (const label of labels) assert.match(label, /^[a-z][a-zA-Z_]*$/);
     for (const reserved of ['le', 'quantile']) assert.ok(!labels.includes(reserved), name);
     assert.match(help, /\.$/, name);
@@ -50,7 +51,9 @@ const onceThrottled: ReadonlySet<string> = new Set([
 test("every metric with Kafka's name is one that a node of Apache Kafka has, with its labels", () => {
   const theirs = exportedMetrics();
   assert.ok(theirs.size > 300);
-  const ours = metricDefinitions.filter(({ name }) => name.startsWith('kafka_') && !onceThrottled.has(name));
+  const ours = metricDefinitions.filter(
+    ({ name }) => /^kafka_(?!consumergroup_|sharegroup_|topic_)/.test(name) && !onceThrottled.has(name),
+  );
   for (const { name, type, labels } of ours) {
     const shown = type === 'info' ? `${name}_info` : name;
     const known = theirs.get(shown);

@@ -54,6 +54,10 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
       return { path, isOnline: () => !offline.has(path), logs: () => 3, space };
     }),
     mostPartitions: 2,
+    lagNames: ['kafka_exporter'],
+    lag: () => ({ groups: [], leftOut: 0 }),
+    clients: undefined,
+    exports: undefined,
   };
   for (const thread of threads) thread.listeners = source.listeners;
   const createTopic = (topic: TopicRowState, partitions: readonly PartitionState[]): number => {

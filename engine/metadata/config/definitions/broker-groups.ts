@@ -80,5 +80,5 @@ share.coordinator.state.topic.replication.factor | SHORT | 3 | [1,...] | high | 
 share.coordinator.state.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only | Segment size of the share state topic.
 share.coordinator.threads | INT | 1 | [1,...] | medium | read-only, no effect | Threads of the share coordinator in Apache Kafka. Here it runs on the shards.
 share.coordinator.write.timeout.ms | INT | 5000 | [1,...] | high | read-only | How long a write of share state waits for its replicas.
-telemetry.max.bytes | INT | 1048576 | [1,...] | low | read-only, no effect | Largest set of metrics, inflated, that a client may push.
+telemetry.max.bytes | INT | 1048576 | [1,...] | low | read-only | Largest set of metrics, inflated, that a client may push.
 `;

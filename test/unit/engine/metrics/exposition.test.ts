@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exposition, formatFor } from '#engine/metrics/exposition.ts';
+import { Exposition, formatFor, pageOf } from '#engine/metrics/exposition.ts';
 
 function page(format: 'text' | 'openmetrics'): string[] {
-  const out = new Exposition(format);
+  const out = new Exposition();
   out.begin('kafka_log_logmanager_logdirectoryoffline').sample(1, 'a "quoted" \\ path\nof two lines');
   out
     .begin('kafka_server_brokertopicmetrics_bytesin_total')
@@ -15,7 +15,7 @@ function page(format: 'text' | 'openmetrics'): string[] {
   out.begin('millrace_request_duration_seconds').part('_bucket', 3, ['Fetch'], ['le', '+Inf']);
   out.begin('kafka_log_log_size');
   out.single('kafka_server_raft_metrics_high_watermark', Number.POSITIVE_INFINITY);
-  return out.toString().split('\n');
+  return pageOf(out.families, format).split('\n');
 }
 
 test('the text format: escaped labels, types by sample name, nothing of what has no samples', () => {
@@ -52,7 +52,7 @@ test('OpenMetrics: families without the endings of their samples, infos, and an 
 });
 
 test('what is not in the catalogue, or twice, is a broken invariant', () => {
-  const out = new Exposition('text');
+  const out = new Exposition();
   assert.throws(() => out.begin('no_such_metric'));
   assert.throws(() => out.sample(1));
   out.single('process_cpu_seconds_total', 1);

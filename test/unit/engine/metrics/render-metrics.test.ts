@@ -2,6 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
+import { type ExpositionFormat, pageOf } from '#engine/metrics/exposition.ts';
+import type { GroupLag } from '#engine/metrics/lag.ts';
+import type { MetricsSource } from '#engine/metrics/metrics-source.ts';
 import { renderMetrics } from '#engine/metrics/render-metrics.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { Scrape } from '../../../support/nodes/read-metrics.ts';
@@ -10,8 +14,30 @@ import { type MetricsFixture, metricsSource } from '../../../support/worlds/metr
 import { partitionState } from '../../../support/worlds/partition-state.ts';
 
 const moment = { sharedMs: 5000, wallMs: 100_000 };
-const facts = { cpuSeconds: 1.5, residentBytes: 1e8, openFiles: 20, mostOpenFiles: 1024, startedAtSeconds: 1e9 };
+const io = new Map(
+  ['read_bytes', 'write_bytes', 'cancelled_write_bytes', 'rchar', 'wchar', 'syscr', 'syscw'].map((name) => [name, 1]),
+);
+const facts = { io, cpuSeconds: 1.5, residentBytes: 1e8, openFiles: 20, mostOpenFiles: 1024, startedAtSeconds: 1e9 };
 const random = new SeededRandom(7);
+
+function render(source: MetricsSource, format: ExpositionFormat = 'text'): Scrape {
+  return new Scrape(pageOf(renderMetrics(source, facts, moment), format));
+}
+
+function groupLag(
+  group: string,
+  isShare: boolean,
+  ...lags: readonly (readonly [number | null, number | null])[]
+): GroupLag {
+  const partitions = lags.map(([records, seconds], partition) => ({
+    topic: 't',
+    partition,
+    offset: 10,
+    records,
+    seconds,
+  }));
+  return { group, isShare, members: isShare ? null : 2, partitions };
+}
 
 function createTopic(fixture: MetricsFixture, name: string, isr: readonly number[], minInsync?: number): number {
   const config = encodeTopicConfig(
@@ -56,11 +82,18 @@ function load(fixture: MetricsFixture): void {
 test('every metric of the catalogue is written, and nothing twice, in both formats', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
+  const source = {
+    ...fixture.source,
+    lagNames: ['kafka_exporter', 'burrow'],
+    lag: () => ({ groups: [groupLag('a', false, [1, 1]), groupLag('b', true, [1, 1])], leftOut: 0 }),
+    clients: new ClientMetrics(1, () => null),
+    exports: { sent: 1, failed: 0 },
+  };
   for (const format of ['text', 'openmetrics'] as const) {
-    const { types } = new Scrape(renderMetrics(format, fixture.source, facts, moment));
+    const { types } = render(source, format);
     const expected = metricDefinitions.map(({ name, type }) => {
       if (format === 'text') return type === 'info' ? `${name}_info` : name;
-      return name.replace(/_total$/, '');
+      return type === 'counter' ? name.replace(/_total$/, '') : name;
     });
     const unwritten = expected.filter((name) => !types.has(name));
     assert.deepEqual(unwritten, [], 'no file engine/metrics/collect-*.ts writes these metrics of the catalogue');
@@ -70,7 +103,7 @@ test('every metric of the catalogue is written, and nothing twice, in both forma
 
 test('a node that is only a controller does not say that there are no partitions, none of them offline', () => {
   const { source } = metricsSource({ sharedMs: 4900 });
-  const { types } = new Scrape(renderMetrics('text', { ...source, shards: 0 }, facts, moment));
+  const { types } = render({ ...source, shards: 0 });
   const families = [...types.keys()];
   assert.deepEqual(
     families.filter((name) => /partition|globaltopiccount|leadercount/.test(name)),
@@ -82,7 +115,7 @@ test('a node that is only a controller does not say that there are no partitions
 test('threads are added up, and topics over threads', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
-  const page = new Scrape(renderMetrics('text', fixture.source, facts, moment));
+  const page = render(fixture.source);
   const topic = { topic: 'a.topic' };
   const traffic = 'kafka_server_brokertopicmetrics_';
   assert.equal(page.value(`${traffic}bytesin_total`), 300);
@@ -112,7 +145,7 @@ test('partitions are counted as they are, and have metrics of their own up to th
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   fixture.offline.add('/b');
-  const page = new Scrape(renderMetrics('text', fixture.source, facts, moment));
+  const page = render(fixture.source);
   const of = (name: string): number | undefined => page.value(`kafka_server_replicamanager_${name}`);
   assert.deepEqual(
     ['leadercount', 'partitioncount', 'underreplicatedpartitions', 'underminisrpartitioncount'].map(of),
@@ -130,7 +163,7 @@ test("a deleted topic's counters go with it, and what takes its cells begins at 
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   fixture.writer.removeTopic(0, 10);
-  const page = new Scrape(renderMetrics('text', fixture.source, facts, moment));
+  const page = render(fixture.source);
   const metric = 'kafka_server_brokertopicmetrics_bytesin_total';
   assert.deepEqual(
     page.samples.filter(({ name }) => name === metric).map(({ labels, value }) => [labels.topic, value]),
@@ -140,6 +173,47 @@ test("a deleted topic's counters go with it, and what takes its cells begins at 
   const row = createTopic(fixture, 'again', [1]);
   assert.equal(row, 0);
   fixture.threads[0]!.countAppended(row, fixture.writer.topics.generationOf(row), 5, 1);
-  const later = new Scrape(renderMetrics('text', fixture.source, facts, moment));
+  const later = render(fixture.source);
   assert.equal(later.value(metric, { topic: 'again' }), 5);
+});
+
+test('the partitions that are furthest behind have samples of their lag, and all count in sums', () => {
+  const { source } = metricsSource({ sharedMs: 4900 });
+  const groups = [groupLag('a "b"', false, [1, 90], [50, 2], [null, null], [7, null]), groupLag('empty', false)];
+  const page = render({ ...source, lag: () => ({ groups, leftOut: 3 }) });
+  const consumergroup = 'a "b"';
+  const lags = page.samples.filter(({ name }) => name === 'kafka_consumergroup_lag');
+  assert.deepEqual(
+    lags.map(({ labels, value }) => [labels.partition, value]),
+    [
+      ['1', 50],
+      ['3', 7],
+    ],
+  );
+  assert.equal(page.value('kafka_consumergroup_lag_sum', { consumergroup, topic: 't' }), 58);
+  assert.equal(page.value('kafka_consumergroup_current_offset_sum', { consumergroup, topic: 't' }), 40);
+  assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup }), 90);
+  assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup: 'empty' }), undefined);
+  assert.equal(page.value('kafka_consumergroup_members', { consumergroup: 'empty' }), 2);
+  const counts = ['samples_left_out', 'offsets_left_out', 'offsets_unanswered'];
+  assert.deepEqual(
+    counts.map((name) => page.value(`millrace_lag_${name}`)),
+    [2, 3, 1],
+  );
+  assert.ok(!page.types.has('burrow_kafka_consumer_lag_total'));
+});
+
+test("the size of a log is told in percent of its topic's limit, or of the node's, and is 0 without one", () => {
+  const fixture = metricsSource({ sharedMs: 4900 });
+  const config = encodeTopicConfig(new Map([['retention.bytes', '3000']]));
+  fixture.createTopic({ id: randomUuid(random), name: 'own', isInternal: false, config }, [partitionState({})]);
+  load(fixture);
+  const percents = (): (number | undefined)[] =>
+    ['own', 'a.topic'].map((topic) =>
+      render(fixture.source).value('kafka_log_log_retentionsizein_percent', { topic, partition: '0' }),
+    );
+  fixture.node.set('retentionBytes', -1);
+  assert.deepEqual(percents(), [136, 0]);
+  fixture.node.set('retentionBytes', 8192);
+  assert.deepEqual(percents(), [136, 50]);
 });

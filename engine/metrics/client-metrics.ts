@@ -1,0 +1,131 @@
+import type { ClientPush } from '../protocol/client-push.ts';
+import type { Label, MetricFamily } from './exposition.ts';
+
+/** One number of a push, with the attributes of its resource and its own. */
+export interface PushedPoint {
+  readonly name: string;
+  readonly attributes: readonly Label[];
+  readonly value: number;
+  /** A sum that only grows. */
+  readonly isCounter: boolean;
+  /** The change since the last push. */
+  readonly isDelta: boolean;
+}
+
+export const clientMetricLimits = {
+  /** Further points of a push are left out. */
+  points: 2000,
+  /** Further attributes of a point are left out, and longer texts are cut. */
+  attributes: 16,
+  textLength: 200,
+  /** A client's metrics stay for three of its intervals, and at least this long. */
+  keptMs: 60_000,
+} as const;
+
+interface Series {
+  readonly name: string;
+  readonly type: 'counter' | 'gauge';
+  readonly labels: readonly Label[];
+  readonly value: number;
+}
+
+interface KnownClient {
+  readonly series: ReadonlyMap<string, Series>;
+  readonly goneAtMs: number;
+}
+
+const help = 'Pushed by a client (KIP-714).';
+/** Prometheus gives these a meaning of its own. */
+const reservedLabels: ReadonlySet<string> = new Set(['le', 'quantile', 'job', 'instance']);
+
+/** The metrics that clients have pushed: the last push of each, with its changes added up. */
+export class ClientMetrics {
+  /** `partial`: some of its metrics found no room. */
+  readonly pushes = { accepted: 0, partial: 0, unreadable: 0 };
+  private readonly mostSeries: number;
+  private readonly read: (bytes: Uint8Array) => readonly PushedPoint[] | null;
+  private readonly clients = new Map<string, KnownClient>();
+  private seriesCount = 0;
+  private expiredAtMs = Number.NEGATIVE_INFINITY;
+
+  /** `read` gives null for bytes that are no metrics. */
+  constructor(mostSeries: number, read: (bytes: Uint8Array) => readonly PushedPoint[] | null) {
+    this.mostSeries = mostSeries;
+    this.read = read;
+  }
+
+  take(push: ClientPush, nowMs: number): void {
+    const points = this.read(push.metrics);
+    if (points === null) {
+      this.pushes.unreadable += 1;
+      return;
+    }
+    if (nowMs - this.expiredAtMs >= 1000) this.expire(nowMs);
+    // With the user in the key, a client cannot replace the metrics of another user's client.
+    const key = `${push.instanceId} ${cut(push.user)}`;
+    const before = this.clients.get(key)?.series;
+    this.forget(key);
+    const room = Math.min(clientMetricLimits.points, this.mostSeries - this.seriesCount);
+    const series = new Map<string, Series>();
+    for (const point of points.slice(0, room)) {
+      const next = seriesOf(point, push);
+      const id = JSON.stringify([next.name, next.labels]);
+      const earlier = point.isDelta ? (before?.get(id)?.value ?? 0) : 0;
+      series.set(id, { ...next, value: earlier + next.value });
+    }
+    this.pushes[points.length > room ? 'partial' : 'accepted'] += 1;
+    if (series.size === 0) return;
+    const keptMs = Math.max(clientMetricLimits.keptMs, push.isLast ? 0 : 3 * push.intervalMs);
+    this.clients.set(key, { series, goneAtMs: nowMs + keptMs });
+    this.seriesCount += series.size;
+  }
+
+  /** If clients give one name to a counter and to a gauge, the first one counts: a page has one type for a name. */
+  families(nowMs: number): MetricFamily[] {
+    this.expire(nowMs);
+    const families = new Map<string, MetricFamily>();
+    for (const { series } of this.clients.values()) {
+      for (const { name, type, labels, value } of series.values()) {
+        const stem = name.replace(/(_total|_created)+$/, '');
+        const family = families.get(stem) ?? { name, type, help, samples: [] };
+        families.set(stem, family);
+        if (family.name === name && family.type === type) family.samples.push({ suffix: '', labels, value });
+      }
+    }
+    return [...families.values()];
+  }
+
+  private expire(nowMs: number): void {
+    this.expiredAtMs = nowMs;
+    for (const [key, { goneAtMs }] of this.clients) if (goneAtMs <= nowMs) this.forget(key);
+  }
+
+  private forget(key: string): void {
+    this.seriesCount -= this.clients.get(key)?.series.size ?? 0;
+    this.clients.delete(key);
+  }
+}
+
+/** The prefix keeps clients from posing as the node, and the broker's labels come before those of the client. */
+function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, push: ClientPush): Series {
+  const plain = plainName(given);
+  const prefixed = plain.startsWith('org_apache_kafka_') ? plain : `client_${plain}`;
+  const labels = new Map([
+    ['client_id', cut(push.clientId)],
+    ['client_instance_id', push.instanceId],
+    ['user', cut(push.user)],
+  ]);
+  for (const [key, text] of attributes.slice(0, clientMetricLimits.attributes)) {
+    const label = plainName(key).replace(/^[\d_]+/, '');
+    if (label !== '' && text !== '' && !labels.has(label) && !reservedLabels.has(label)) labels.set(label, cut(text));
+  }
+  return {
+    name: isCounter && !prefixed.endsWith('_total') ? `${prefixed}_total` : prefixed,
+    type: isCounter ? 'counter' : 'gauge',
+    labels: [...labels].sort(([a], [b]) => (a < b ? -1 : 1)),
+    value,
+  };
+}
+
+const plainName = (text: string): string => cut(text).replace(/\W/g, '_');
+const cut = (text: string): string => text.slice(0, clientMetricLimits.textLength).toWellFormed();

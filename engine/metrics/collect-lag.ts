@@ -1,0 +1,84 @@
+import type { Exposition } from './exposition.ts';
+import { type GroupLag, type LagReport, lagOfAll, type PartitionLag } from './lag.ts';
+import type { MetricsSource } from './metrics-source.ts';
+
+interface Line {
+  readonly labels: readonly (string | number)[];
+  readonly isShare: boolean;
+  readonly offset: number;
+  readonly records: number | null;
+  readonly seconds: number | null;
+}
+
+type Lines = Readonly<Record<'groups' | 'topics' | 'partitions', readonly Line[]>>;
+
+/**
+ * Writes the lag of groups. Partitions, and topics of groups, get samples up to a limit: those that are furthest
+ * behind. Sums are of all partitions.
+ */
+export function collectLag(out: Exposition, source: MetricsSource, { groups, leftOut }: LagReport): void {
+  const { mostPartitions, lagNames, clusterId } = source;
+  const partitions = groups.flatMap((group) =>
+    group.partitions.map((each) => lineOf(group, [each], each.topic, each.partition)),
+  );
+  const topics = groups.flatMap((group) =>
+    [...Map.groupBy(group.partitions, ({ topic }) => topic)].map(([topic, own]) => lineOf(group, own, topic)),
+  );
+  const all: Lines = {
+    groups: groups.map((group) => lineOf(group, group.partitions)),
+    topics: furthestBehind(topics, mostPartitions),
+    partitions: furthestBehind(partitions, mostPartitions),
+  };
+  const [consumers, shares] = [only(all, false), only(all, true)];
+  if (lagNames.includes('kafka_exporter')) collectAsExporter(out, consumers, groups);
+  if (lagNames.includes('burrow')) collectAsBurrow(out, consumers, clusterId);
+  write(out, 'kafka_consumergroup_lag_seconds', consumers.partitions, 'seconds');
+  write(out, 'kafka_consumergroup_max_lag_seconds', consumers.groups, 'seconds');
+  write(out, 'kafka_sharegroup_lag', shares.partitions, 'records');
+  write(out, 'kafka_sharegroup_lag_sum', shares.topics, 'records');
+  write(out, 'kafka_sharegroup_lag_seconds', shares.partitions, 'seconds');
+  write(out, 'kafka_sharegroup_max_lag_seconds', shares.groups, 'seconds');
+  out.single('millrace_lag_offsets_left_out', leftOut);
+  out.single('millrace_lag_offsets_unanswered', partitions.filter(({ records }) => records === null).length);
+  out.single('millrace_lag_samples_left_out', partitions.length - all.partitions.length);
+}
+
+function collectAsExporter(out: Exposition, { topics, partitions }: Lines, groups: readonly GroupLag[]): void {
+  write(out, 'kafka_consumergroup_lag', partitions, 'records');
+  write(out, 'kafka_consumergroup_lag_sum', topics, 'records');
+  write(out, 'kafka_consumergroup_current_offset', partitions, 'offset');
+  write(out, 'kafka_consumergroup_current_offset_sum', topics, 'offset');
+  out.begin('kafka_consumergroup_members');
+  for (const { group, members } of groups) if (members !== null) out.sample(members, group);
+}
+
+function collectAsBurrow(out: Exposition, { groups, partitions }: Lines, cluster: string): void {
+  write(out, 'burrow_kafka_consumer_lag_total', groups, 'records', cluster);
+  write(out, 'burrow_kafka_consumer_partition_lag', partitions, 'records', cluster);
+  write(out, 'burrow_kafka_consumer_current_offset', partitions, 'offset', cluster);
+}
+
+function write(
+  out: Exposition,
+  name: string,
+  lines: readonly Line[],
+  field: 'offset' | 'records' | 'seconds',
+  ...first: readonly string[]
+): void {
+  out.begin(name);
+  for (const { labels, [field]: value } of lines) if (value !== null) out.sample(value, ...first, ...labels);
+}
+
+function lineOf({ group, isShare }: GroupLag, partitions: readonly PartitionLag[], ...place: Line['labels']): Line {
+  const offset = partitions.reduce((sum, each) => sum + each.offset, 0);
+  return { labels: [group, ...place], isShare, offset, ...lagOfAll(partitions) };
+}
+
+function furthestBehind(lines: readonly Line[], most: number): readonly Line[] {
+  return lines.length <= most ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, most);
+}
+
+function only({ groups, topics, partitions }: Lines, isShare: boolean): Lines {
+  const of = (lines: readonly Line[]): Line[] => lines.filter((line) => line.isShare === isShare);
+  return { groups: of(groups), topics: of(topics), partitions: of(partitions) };
+}

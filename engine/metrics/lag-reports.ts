@@ -1,0 +1,55 @@
+import type { Clock } from '../base/clock.ts';
+import type { GroupLag, LagReport } from './lag.ts';
+
+/** How long a scrape waits for shards. After that it takes their last reports. */
+export const shardWaitMs = 2000;
+/** An older report says nothing about the present. */
+export const oldestReportMs = 150_000;
+
+/** Asks shards for the lag of their groups, and keeps the last report of each. */
+export class LagReports {
+  private readonly clock: Pick<Clock, 'schedule'>;
+  private readonly ask: (shard: number) => void;
+  private readonly reports = new Map<number, { readonly report: LagReport; readonly atMs: number }>();
+  private round: { readonly left: Set<number>; readonly ended: Promise<void>; end(): void } | undefined;
+
+  constructor(clock: Pick<Clock, 'schedule'>, ask: (shard: number) => void) {
+    this.clock = clock;
+    this.ask = ask;
+  }
+
+  /** Resolves when the shards have answered, or are late. Scrapes that come meanwhile wait for the same answers. */
+  refresh(shards: readonly number[]): Promise<void> {
+    if (this.round !== undefined || shards.length === 0) return this.round?.ended ?? Promise.resolve();
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    const end = (): void => {
+      timer.cancel();
+      this.round = undefined;
+      resolve();
+    };
+    const timer = this.clock.schedule(shardWaitMs, end);
+    this.round = { left: new Set(shards), ended, end };
+    for (const shard of shards) this.ask(shard);
+    return ended;
+  }
+
+  reported(shard: number, report: LagReport, atMs: number): void {
+    this.reports.set(shard, { report, atMs });
+    const { round } = this;
+    if (round?.left.delete(shard) === true && round.left.size === 0) round.end();
+  }
+
+  /** The reports as one. The partitions of a share group are spread over the shards. */
+  all(nowMs: number): LagReport {
+    const reports = [...this.reports.values()].filter(({ atMs }) => nowMs - atMs <= oldestReportMs);
+    const parts = reports.flatMap(({ report }) => report.groups);
+    const whole = (same: readonly GroupLag[]): GroupLag => ({
+      ...same[0]!,
+      partitions: same.flatMap(({ partitions }) => partitions),
+    });
+    return {
+      groups: [...Map.groupBy(parts, ({ isShare, group }) => `${isShare} ${group}`).values()].map(whole),
+      leftOut: reports.reduce((sum, { report }) => sum + report.leftOut, 0),
+    };
+  }
+}

@@ -1,0 +1,58 @@
+import type { GroupTotals } from '../protocol/load-report.ts';
+import { type ReadPosition, type Unread, unreadTime } from '../protocol/unread-times.ts';
+
+export interface GroupPosition extends ReadPosition {
+  /** Of a share group: records from `offset` on that are finished already. */
+  readonly finished?: number;
+}
+
+/** Where a group stands in its partitions. */
+export interface GroupPositions<Position = GroupPosition> {
+  readonly group: string;
+  readonly isShare: boolean;
+  /** Null: another broker knows them. */
+  readonly members: number | null;
+  readonly partitions: readonly Position[];
+}
+
+export interface PartitionLag extends ReadPosition {
+  /** Null: the leader has not answered. */
+  readonly records: number | null;
+  /** The age of the oldest unread record; null if it is not known. */
+  readonly seconds: number | null;
+}
+
+export type GroupLag = GroupPositions<PartitionLag>;
+
+/** The lag of the groups of one shard, or of all. */
+export interface LagReport {
+  readonly groups: readonly GroupLag[];
+  /** Positions that were not looked at, because there are too many. */
+  readonly leftOut: number;
+}
+
+export function lagAt(position: GroupPosition, unread: Unread | undefined, wallMs: number): PartitionLag {
+  const { topic, partition, offset, finished = 0 } = position;
+  if (unread === undefined) return { topic, partition, offset, records: null, seconds: null };
+  const { endOffset, timestampMs } = unread;
+  const records = Math.max(0, endOffset - offset - finished);
+  if (records === 0 || timestampMs === unreadTime.none) return { topic, partition, offset, records, seconds: 0 };
+  const seconds = timestampMs < 0 ? null : Math.max(0, Math.round(wallMs - timestampMs)) / 1000;
+  return { topic, partition, offset, records, seconds };
+}
+
+/** The sum of the records and the greatest of the ages, as far as they are known. */
+export function lagOfAll(partitions: readonly PartitionLag[]): Pick<PartitionLag, 'records' | 'seconds'> {
+  let records: number | null = null;
+  let seconds: number | null = null;
+  for (const each of partitions) {
+    if (each.records !== null) records = (records ?? 0) + each.records;
+    if (each.seconds !== null) seconds = Math.max(seconds ?? 0, each.seconds);
+  }
+  return { records, seconds };
+}
+
+export function totalsOf({ group, isShare, members, partitions }: GroupLag): GroupTotals {
+  const { records, seconds } = lagOfAll(partitions);
+  return { group, isShare, members, records: records ?? 0, seconds };
+}

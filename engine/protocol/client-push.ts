@@ -1,0 +1,11 @@
+/** The metrics that a client has pushed (KIP-714), as plain data, because another thread reads them. */
+export interface ClientPush {
+  readonly instanceId: string;
+  readonly clientId: string;
+  readonly user: string;
+  readonly intervalMs: number;
+  /** The client is closing. */
+  readonly isLast: boolean;
+  /** OpenTelemetry's MetricsData in Protobuf, inflated. */
+  readonly metrics: Uint8Array;
+}

@@ -1,0 +1,114 @@
+import type { NodeId } from '../../base/brands.ts';
+import type { Clock } from '../../base/clock.ts';
+import { repeat } from '../../base/repeat.ts';
+import type { Slices } from '../../base/slices.ts';
+import { type GroupPosition, type GroupPositions, type LagReport, lagAt } from '../../metrics/lag.ts';
+import { positionsPerRequest, type ReadPosition, type Unread } from '../../protocol/unread-times.ts';
+import type { UnreadAnswer } from './local-unread.ts';
+
+/** A group whose positions are read only if there is room for them. */
+export interface WatchedGroup extends Omit<GroupPositions, 'partitions'> {
+  readonly count: number;
+  positions(): GroupPosition[];
+}
+
+export interface LagFinderOptions {
+  readonly clock: Clock;
+  readonly slices: Slices;
+  readonly mostPositions: number;
+  groups(): Iterable<WatchedGroup>;
+  /** Negative: the partition has no leader, or does not exist. */
+  leaderOf(position: ReadPosition): NodeId;
+  ask(leader: NodeId, positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void;
+}
+
+/** Leaders that have not answered by then are left out. */
+export const leaderWaitMs = 5000;
+/** A report is given again for this long, so that many watchers cost no more than one. */
+export const reportLifeMs = 1000;
+
+interface Gathered {
+  readonly groups: readonly GroupPositions[];
+  readonly byLeader: ReadonlyMap<NodeId, readonly GroupPosition[]>;
+  readonly leftOut: number;
+}
+
+/** Finds out how far the groups of one shard are behind. It works only when it is asked. */
+export class LagFinder {
+  private readonly options: LagFinderOptions;
+  private waiting: ((report: LagReport) => void)[] = [];
+  private last: { readonly report: LagReport; readonly atMs: number } | undefined;
+
+  constructor(options: LagFinderOptions) {
+    this.options = options;
+  }
+
+  find(done: (report: LagReport) => void): void {
+    const { clock, slices } = this.options;
+    if (this.last !== undefined && clock.monotonicMs() - this.last.atMs < reportLifeMs) done(this.last.report);
+    else if (this.waiting.push(done) === 1) slices.run(this.gather(), (gathered) => this.askLeaders(gathered));
+  }
+
+  /** A group is left out as a whole, so that no sum is too small. A group without positions counts as one. */
+  private *gather(): Generator<void, Gathered> {
+    const groups: GroupPositions[] = [];
+    const byLeader = new Map<NodeId, GroupPosition[]>();
+    let room = this.options.mostPositions;
+    let leftOut = 0;
+    for (const { count, positions, ...group } of this.options.groups()) {
+      if (Math.max(1, count) > room) leftOut += count;
+      else {
+        room -= Math.max(1, count);
+        const partitions = positions();
+        groups.push({ ...group, partitions });
+        for (const position of partitions) {
+          const leader = this.options.leaderOf(position);
+          if (leader >= 0 && byLeader.get(leader)?.push(position) === undefined) byLeader.set(leader, [position]);
+          yield;
+        }
+      }
+      yield;
+    }
+    return { groups, byLeader, leftOut };
+  }
+
+  private askLeaders(gathered: Gathered): void {
+    const { clock, ask } = this.options;
+    const found = new Map<GroupPosition, Unread>();
+    let left = gathered.byLeader.size;
+    const end = (): void => {
+      left = 0;
+      timer.cancel();
+      this.report(gathered, found);
+    };
+    const timer = clock.schedule(leaderWaitMs, end);
+    if (left === 0) end();
+    for (const [leader, positions] of gathered.byLeader) {
+      let from = 0;
+      repeat((again) => {
+        const some = positions.slice(from, from + positionsPerRequest);
+        from += some.length;
+        ask(leader, some, (answers) => {
+          if (left === 0) return;
+          for (const [at, answer] of answers.entries()) if (typeof answer !== 'number') found.set(some[at]!, answer);
+          if (from < positions.length) again();
+          else if (--left === 0) end();
+        });
+      });
+    }
+  }
+
+  private report({ groups, leftOut }: Gathered, found: ReadonlyMap<GroupPosition, Unread>): void {
+    const { clock } = this.options;
+    const wallMs = clock.wallMs();
+    const lags = groups.map((group) => ({
+      ...group,
+      partitions: group.partitions.map((position) => lagAt(position, found.get(position), wallMs)),
+    }));
+    const report = { groups: lags, leftOut };
+    this.last = { report, atMs: clock.monotonicMs() };
+    const { waiting } = this;
+    this.waiting = [];
+    for (const done of waiting) done(report);
+  }
+}

@@ -1,0 +1,116 @@
+import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
+import { repeat } from '../../base/repeat.ts';
+import { type PartitionRuntime, unknownSize } from '../../metadata/columns/partition-runtime.ts';
+import { shardOf } from '../../metadata/columns/placement.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { type ReadPosition, type Unread, unreadTime } from '../../protocol/unread-times.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+
+/** What follows a position, or an error code. */
+export type UnreadAnswer = Unread | number;
+type Answered = (answers: readonly UnreadAnswer[]) => void;
+
+interface Owner {
+  readonly nodeId: NodeId;
+  readonly metadata: SharedMetadata;
+  readonly replicas: ShardReplicas;
+}
+
+/** Reads from the disk that one question has under way at a time. */
+const readsAtOnce = 8;
+
+/** Sends each position to the shard that owns its partition. The answers have the order of the positions. */
+export function askOwnersOf(
+  positions: readonly ReadPosition[],
+  { topics }: SharedMetadata,
+  shards: number,
+  ask: (owner: ThreadIndex, positions: ReadPosition[], answered: (answers: unknown) => void) => void,
+  answered: Answered,
+): void {
+  const answers: UnreadAnswer[] = positions.map(() => errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  const byOwner = Map.groupBy(positions.keys(), (index) => {
+    const { topic, partition } = positions[index]!;
+    const topicRow = topics.findByNameString(topic);
+    const isKnown = topicRow >= 0 && topics.partitionRow(topicRow, partition) >= 0;
+    return isKnown ? shardOf(topics.nameHashOf(topicRow), partition, shards) : -1;
+  });
+  byOwner.delete(-1);
+  let left = byOwner.size;
+  if (left === 0) answered(answers);
+  for (const [owner, indexes] of byOwner) {
+    const own = indexes.map((index) => positions[index]!);
+    ask(owner, own, (given) => {
+      for (const [at, index] of indexes.entries()) {
+        answers[index] = (given as UnreadAnswer[] | undefined)?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
+      }
+      if (--left === 0) answered(answers);
+    });
+  }
+}
+
+/** The answers of the shard that owns the partitions. `pace` lets other work run between two positions. */
+export function findUnread(
+  positions: readonly ReadPosition[],
+  owner: Owner,
+  pace: (next: () => void) => void,
+  answered: Answered,
+): void {
+  const answers: UnreadAnswer[] = [];
+  let next = 0;
+  let lanes = readsAtOnce;
+  for (let lane = 0; lane < readsAtOnce; lane++) {
+    repeat((again) => {
+      const index = next++;
+      const position = positions[index];
+      if (position === undefined) {
+        if (--lanes === 0) answered(answers);
+        return;
+      }
+      unreadAt(position, owner, (answer) => {
+        answers[index] = answer;
+        pace(again);
+      });
+    });
+  }
+}
+
+function unreadAt(
+  { topic, partition: index, offset }: ReadPosition,
+  { nodeId, metadata, replicas }: Owner,
+  done: (answer: UnreadAnswer) => void,
+): void {
+  const { topics, partitions, runtime } = metadata;
+  const topicRow = topics.findByNameString(topic);
+  const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, index);
+  if (row < 0) done(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  else if (partitions.leader(row) === nodeId && isAtEnd(runtime, row, offset)) {
+    done({ endOffset: offset, timestampMs: unreadTime.none });
+  } else {
+    const partition = replicas.find(row, topics.generationOf(topicRow));
+    if (typeof partition === 'number') done(partition);
+    else partition.whenOpen(() => unreadIn(partition, offset, done));
+  }
+}
+
+/** Known without the log, so that scrapes do not keep the logs of idle partitions open. */
+function isAtEnd(runtime: PartitionRuntime, row: PartitionRow, offset: number): boolean {
+  const isKnown = runtime.logDirectory(row) >= 0 && runtime.sizeBytes(row) !== unknownSize;
+  return isKnown && runtime.highWatermark(row) === offset && runtime.logEndOffset(row) === offset;
+}
+
+function unreadIn(partition: Partition, offset: number, done: (answer: UnreadAnswer) => void): void {
+  const refused = partition.readError(-1);
+  if (refused !== 0 || partition.isEndUncertain) {
+    done(refused || errorCode.OFFSET_NOT_AVAILABLE);
+    return;
+  }
+  const { log } = partition;
+  const endOffset = log.highWatermark;
+  log.timeAtOffset(offset, endOffset, (error, timestampMs) => {
+    if (error === null) done({ endOffset, timestampMs });
+    else if (partition.hasLeft(log, error)) unreadIn(partition, offset, done);
+    else done(partition.readFailed(error));
+  });
+}

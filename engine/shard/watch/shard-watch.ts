@@ -1,0 +1,175 @@
+import type { ThreadIndex } from '../../base/brands.ts';
+import type { Timer } from '../../base/clock.ts';
+import type { Slices } from '../../base/slices.ts';
+import { ClientTelemetry } from '../../broker/client-telemetry.ts';
+import { TrafficCounts } from '../../broker/traffic-counts.ts';
+import type { Watch } from '../../broker/watch.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { configResourceType } from '../../metadata/config/codes.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
+import { scalarCell } from '../../metrics/cell-layout.ts';
+import { totalsOf } from '../../metrics/lag.ts';
+import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
+import type { ReadPosition } from '../../protocol/unread-times.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import { BrokerCalls } from '../broker-calls.ts';
+import type { GroupMachines } from '../groups/group-machines.ts';
+import type { Questions } from '../partitions/questions.ts';
+import type { ResourceConfigTable } from '../resource-configs.ts';
+import type { ShardConfig } from '../shard-config.ts';
+import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import { LagFinder } from './lag-finder.ts';
+import { askOwnersOf, findUnread, type UnreadAnswer } from './local-unread.ts';
+import { askLeader } from './remote-unread.ts';
+import { watchedGroups } from './watched-groups.ts';
+
+/** The parts of a shard that are watched. */
+export interface WatchedShard {
+  readonly config: ShardConfig;
+  readonly replicas: ShardReplicas;
+  readonly replication: { readonly logIn: RpcLogIn };
+  readonly groups: GroupMachines;
+  readonly resourceConfigs: ResourceConfigTable;
+  readonly metadata: SharedMetadata;
+  readonly slices: Slices;
+  readonly questions: Questions;
+}
+
+export type WatchQuestion =
+  | { readonly kind: 'watch'; readonly about: 'load'; readonly withGroups: boolean }
+  | { readonly kind: 'watch'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
+
+/** Traffic is counted by partition and client until this long after the last question about it. */
+export const countingMs = 15 * 60_000;
+/** For all shards together: what the thread that serves metrics can read with ease. */
+const pushedBytesPerSecond = 4 * 1024 * 1024;
+
+interface Counting {
+  readonly sinceMs: number;
+  readonly busyMs: number;
+  readonly requests: number;
+}
+
+/** What a shard does for those that watch the node: lag of its groups, its load, and the metrics of clients. */
+export class ShardWatch implements Watch {
+  traffic: TrafficCounts | undefined;
+  readonly telemetry: ClientTelemetry | undefined;
+  readonly lag: LagFinder;
+  private readonly shard: WatchedShard;
+  private readonly start: ShardStart;
+  private readonly environment: ShardEnvironment;
+  /** Connections of its own, so that markers of transactions never wait for another broker's disk. */
+  private readonly calls: BrokerCalls | undefined;
+  private counting: Counting | undefined;
+  private countingEnd: Timer | undefined;
+
+  constructor(shard: WatchedShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
+    this.shard = shard;
+    this.start = start;
+    this.environment = environment;
+    const { clock, connect, softwareVersion = 'unknown' } = environment;
+    const listener = shard.config.fixed.interBrokerListenerName;
+    const { logIn } = shard.replication;
+    const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, logIn, listener, cluster };
+    this.calls = connect && new BrokerCalls({ ...peers, connect });
+    this.lag = this.createLagFinder();
+    this.telemetry = this.createTelemetry();
+  }
+
+  load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
+    const shards: (ShardLoad | null)[] = Array.from({ length: this.start.shards }, () => null);
+    let left = shards.length;
+    for (const shard of shards.keys()) {
+      this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
+        shards[shard] = (load as ShardLoad | undefined) ?? null;
+        if (--left === 0) answered({ shards });
+      });
+    }
+  }
+
+  unreadHere(positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void {
+    const { start } = this;
+    const { metadata } = this.shard;
+    const ask = (owner: ThreadIndex, own: ReadPosition[], done: (answers: unknown) => void): void =>
+      this.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done);
+    askOwnersOf(positions, metadata, start.shards, ask, answered);
+  }
+
+  answer(question: WatchQuestion, answer: (answer: unknown) => void): undefined {
+    const { start } = this;
+    const { metadata, slices } = this.shard;
+    const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
+    if (question.about === 'unread') findUnread(question.positions, owner, slices.walk(), answer);
+    else if (question.withGroups) this.lag.find(({ groups }) => slices.run(this.ownLoad(groups.map(totalsOf)), answer));
+    else slices.run(this.ownLoad([]), answer);
+  }
+
+  close(): void {
+    this.countingEnd?.cancel();
+    this.calls?.close();
+  }
+
+  private ask(shard: ThreadIndex, question: WatchQuestion, answered: (answer: unknown) => void): void {
+    this.shard.questions.ask(shard, question, answered);
+  }
+
+  private *ownLoad(groups: readonly GroupTotals[]): Generator<void, ShardLoad> {
+    const { start, environment } = this;
+    const { metadata } = this.shard;
+    const cells = new Float64Array(start.metrics);
+    const atMs = environment.sharedMs();
+    const busyMs = environment.loopTimes?.().busyMs ?? 0;
+    const requests = cells[scalarCell.requests]!;
+    const traffic = (this.traffic ??= new TrafficCounts());
+    const begun = (this.counting ??= { sinceMs: atMs, busyMs, requests });
+    this.countingEnd?.cancel();
+    this.countingEnd = environment.clock.schedule(countingMs, () => {
+      this.traffic = undefined;
+      this.counting = undefined;
+    });
+    return {
+      sinceMs: begun.sinceMs,
+      atMs,
+      busyMs: busyMs - begun.busyMs,
+      requests: requests - begun.requests,
+      connections: cells[scalarCell.openConnections]!,
+      groups,
+      clients: traffic.clients(),
+      partitions: yield* traffic.partitions(metadata.topics, metadata.partitions),
+    };
+  }
+
+  private createLagFinder(): LagFinder {
+    const { start, environment } = this;
+    const { metadata, slices } = this.shard;
+    const { topics, partitions } = metadata;
+    return new LagFinder({
+      clock: environment.clock,
+      slices,
+      mostPositions: this.shard.config.number('millrace.metrics.lag.offsets.max'),
+      groups: () => watchedGroups(this.shard.groups),
+      leaderOf: ({ topic, partition }) => {
+        const topicRow = topics.findByNameString(topic);
+        const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
+        return row < 0 ? -1 : partitions.leader(row);
+      },
+      ask: (leader, positions, answered) => {
+        if (leader === start.nodeId || this.calls === undefined) this.unreadHere(positions, answered);
+        else askLeader(this.calls, leader, positions, answered);
+      },
+    });
+  }
+
+  private createTelemetry(): ClientTelemetry | undefined {
+    const { config, resourceConfigs } = this.shard;
+    const { clock, random, checksum, compression, clientPushed: pushed } = this.environment;
+    if (pushed === undefined || !config.fixed.values.boolean('millrace.metrics.clients.enable')) return undefined;
+    return new ClientTelemetry({
+      ...{ clock, random, checksum, compression, pushed },
+      mostBytes: config.number('telemetry.max.bytes'),
+      bytesPerSecond: pushedBytesPerSecond / this.start.shards,
+      subscriptions: () => resourceConfigs.ofType(configResourceType.clientMetrics).values(),
+    });
+  }
+}

@@ -1,0 +1,109 @@
+/** The cluster that the tests of monitoring share, and a collector to which its first node exports. */
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after } from 'node:test';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { connect } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { TestCluster } from '../../support/nodes/cluster.ts';
+import { freePorts } from '../../support/nodes/free-port.ts';
+import { type Scrape, scrape } from '../../support/nodes/read-metrics.ts';
+import { mountSmall, unmount } from '../../support/nodes/small-file-system.ts';
+import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
+import { eventually, patienceMs } from '../../support/nodes/until.ts';
+
+export const collector = {
+  status: 200,
+  last: undefined as { path: string | undefined; headers: IncomingHttpHeaders; body: Buffer } | undefined,
+};
+const server = createServer((request, response) => {
+  const answer = (body: Buffer): void => {
+    collector.last = { path: request.url, headers: request.headers, body };
+    response.writeHead(collector.status).end();
+  };
+  buffer(request).then(answer, () => response.destroy());
+});
+await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+
+const home = makeTempDir('millrace-monitoring-');
+const small = join(home, 'small');
+const smallBytes = 4 * 1024 * 1024;
+/** The second log directory of node 3 is nearly full because of this file. Null: no file system can be mounted. */
+export const ballast = (await mountSmall(small, smallBytes)) ? join(small, '.ballast') : null;
+if (ballast !== null) writeFileSync(ballast, new Uint8Array(0.92 * smallBytes));
+export const smallDirectory = join(small, 'data');
+
+export const secrets = { header: 'token-of-the-collector', password: 'password-of-the-key', custom: 'of-a-plug-in' };
+export const mostOffsets = 40;
+export const metricsPorts = await freePorts(3);
+
+const ownProperties: readonly Record<string, string>[] = [
+  {
+    'num.io.threads': '2',
+    'millrace.shards.max': '2',
+    'millrace.metrics.otlp.endpoint': `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    'millrace.metrics.otlp.headers': `Authorization=Bearer%20${secrets.header}`,
+    'millrace.metrics.otlp.interval.ms': '2000',
+    'millrace.metrics.clients.enable': 'true',
+  },
+  {},
+  // The small directory takes no partitions until a test lets it.
+  { 'log.dirs': `${join(home, 'large')},${smallDirectory}`, 'cordoned.log.dirs': smallDirectory },
+];
+
+export const cluster = await TestCluster.start(
+  ownProperties.map((own, at) => ({
+    id: at + 1,
+    properties: {
+      'millrace.metrics.listener': `http://127.0.0.1:${metricsPorts[at]}`,
+      'millrace.metrics.lag.names': 'kafka_exporter,burrow',
+      'millrace.metrics.lag.offsets.max': String(mostOffsets),
+      'share.coordinator.state.topic.num.partitions': '3',
+      'ssl.key.password': secrets.password,
+      'our.plugin.setting': secrets.custom,
+      ...own,
+    },
+  })),
+  { after },
+);
+
+export const client = await connect({ bootstrap: cluster.bootstrap(), clientId: 'shop', callTimeoutMs: patienceMs });
+after(async () => {
+  await client.close();
+  server.closeAllConnections();
+  if (ballast !== null) await unmount(small);
+  removeTempDir(home);
+});
+
+/** Creates a topic with these replicas for each partition. */
+export async function createTopic(
+  name: string,
+  replicas: readonly (readonly number[])[],
+  configs: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] }));
+  const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
+  const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: settings };
+  const answer = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: patienceMs });
+  refuseError(answer.topics[0].errorCode, name, answer.topics[0].errorMessage);
+  await cluster.informed();
+}
+
+/** Scrapes a node until the page is as wanted, but not so often that it costs much. */
+export function scrapeUntil(id: number, isSo: (page: Scrape) => boolean): Promise<Scrape> {
+  return eventually(async () => {
+    const page = await scrape(metricsPorts[id - 1]);
+    if (isSo(page)) return page;
+    await new Promise((resolve) => setTimeout(resolve, 400));
+    return false;
+  }, `node ${id}: ${isSo}`);
+}
+
+export async function coordinatorOf(group: string): Promise<number> {
+  const answer = await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] });
+  return answer.coordinators[0].nodeId;
+}

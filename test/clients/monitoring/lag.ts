@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { numbersField, readNumbersField, unreadTime } from '#engine/protocol/unread-times.ts';
+import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
+import { clusterId } from '../../support/nodes/cluster.ts';
+import { client, coordinatorOf, createTopic, scrapeUntil } from './cluster.ts';
+
+const topic = 'orders';
+const startMs = Date.now();
+/** Each partition has ten records, a minute apart; the last one is a minute old. */
+const timeOf = (offset: number): number => startMs - (10 - offset) * 60_000;
+
+test('the coordinator tells the lag in records and seconds, whichever broker and shard leads the partition', async () => {
+  await createTopic(topic, [
+    [1, 2],
+    [1, 3],
+    [2, 1],
+    [3, 1],
+    [3, 2],
+  ]);
+  await using producer = client.producer();
+  for (let offset = 0; offset < 10; offset++) {
+    const records = [0, 1, 2, 3].map((partition) => ({ topic, partition, value: 'x', timestampMs: timeOf(offset) }));
+    await Promise.all(records.map((record) => producer.send(record)));
+  }
+  const committed = [0, 4, 9, 10, 0];
+  // These three have three coordinators.
+  const groups = ['a', 'b', 'c'];
+  for (const group of groups) {
+    await setGroupOffsets(
+      client,
+      group,
+      committed.map((offset, partition) => ({ topic, partition, offset, metadata: '' })),
+    );
+  }
+  assert.deepEqual((await Promise.all(groups.map(coordinatorOf))).sort(), [1, 2, 3]);
+  for (const consumergroup of groups) {
+    const node = await coordinatorOf(consumergroup);
+    const page = await scrapeUntil(
+      node,
+      (one) =>
+        one.sum('kafka_consumergroup_lag', { consumergroup }) === 17 &&
+        one.value('millrace_lag_offsets_unanswered') === 0,
+    );
+    const each = (name: string) =>
+      committed.map((_, partition) => page.value(name, { consumergroup, topic, partition: String(partition) })!);
+    assert.deepEqual(each('kafka_consumergroup_lag'), [10, 6, 1, 0, 0]);
+    assert.deepEqual(each('kafka_consumergroup_current_offset'), committed);
+    const [oldest, ...others] = each('kafka_consumergroup_lag_seconds');
+    assert.ok(oldest >= 600 && oldest <= (Date.now() - timeOf(0)) / 1000);
+    assert.deepEqual(
+      others.map((age) => age && Math.round(oldest - age)),
+      [240, 540, 0, 0],
+    );
+    assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup }), oldest);
+    assert.equal(page.value('kafka_consumergroup_lag_sum', { consumergroup, topic }), 17);
+    assert.equal(page.value('kafka_consumergroup_members', { consumergroup }), 0);
+    assert.equal(
+      page.value('burrow_kafka_consumer_lag_total', { cluster: clusterId, consumer_group: consumergroup }),
+      17,
+    );
+    assert.equal(page.samples.filter(({ name }) => name === 'kafka_consumergroup_members').length, 1);
+  }
+});
+
+test('a member that reads everything ends the lag, and a deleted group has no metrics', async () => {
+  const node = await coordinatorOf('a');
+  await using reader = client.reader({ topics: [topic], group: 'a', autoCommitMs: null });
+  for (let left = 17; left > 0; ) left -= (await reader.read()).length;
+  await reader.commit();
+  const page = await scrapeUntil(
+    node,
+    (one) => one.value('kafka_consumergroup_lag_sum', { consumergroup: 'a', topic }) === 0,
+  );
+  assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup: 'a' }), 0);
+  assert.equal(page.value('kafka_consumergroup_members', { consumergroup: 'a' }), 1);
+  for (const group of ['b', 'c']) assert.equal(await deleteGroup(client, group), null);
+  await scrapeUntil(await coordinatorOf('b'), (one) => !one.types.has('kafka_consumergroup_lag'));
+});
+
+test('a leader answers offsets that are out of range, and partitions that it lacks, each on its own', async () => {
+  const asked = [0, 2, 77].map((partitionIndex) => ({
+    partitionIndex,
+    timestamp: -1n,
+    unknownTaggedFields: numbersField([-5, 3, 2 ** 62]),
+  }));
+  const answer = await client.call(apiKey.ListOffsets, { topics: [{ name: topic, partitions: asked }] }, { node: 1 });
+  assert.deepEqual(
+    answer.topics[0].partitions.map((one) => [one.errorCode, one.offset, readNumbersField(one.unknownTaggedFields)]),
+    [
+      [0, 10n, [timeOf(0), timeOf(3), unreadTime.none]],
+      [errorCode.NOT_LEADER_OR_FOLLOWER, -1n, []],
+      [errorCode.UNKNOWN_TOPIC_OR_PARTITION, -1n, []],
+    ],
+  );
+});

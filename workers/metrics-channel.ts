@@ -1,0 +1,36 @@
+import { BroadcastChannel } from 'node:worker_threads';
+import type { LagReport } from '../engine/metrics/lag.ts';
+import type { ClientPush } from '../engine/protocol/client-push.ts';
+
+export type MetricsMessage =
+  | { readonly kind: 'lagWanted' }
+  | { readonly kind: 'lag'; readonly report: LagReport }
+  | { readonly kind: 'push'; readonly push: ClientPush };
+
+export interface MetricsChannel {
+  postMessage(message: MetricsMessage): void;
+  close(): void;
+}
+
+/**
+ * One end of the channel between a shard and the thread that serves metrics. It is found by its name, so either thread
+ * can die and start again without the other. Several nodes may run in a process, but never in one log directory.
+ */
+export function openMetricsChannel(
+  directories: readonly { readonly path: string }[],
+  shard: number,
+  received: (message: MetricsMessage) => void,
+): MetricsChannel {
+  const channel = new BroadcastChannel(`millrace metrics ${shard} ${directories[0]?.path}`).unref();
+  let isOpen = true;
+  channel.onmessage = ({ data }) => received(data as MetricsMessage);
+  return {
+    postMessage: (message) => {
+      if (isOpen) channel.postMessage(message);
+    },
+    close: () => {
+      isOpen = false;
+      channel.close();
+    },
+  };
+}

@@ -5,6 +5,7 @@ import type { Logger } from '../engine/base/logger.ts';
 import { cleanerLimits } from '../engine/base/partition-limits.ts';
 import { payloadLimits } from '../engine/base/payload-limits.ts';
 import type { AssignedPartitions, AssignmentTask } from '../engine/groups/consumer/assign/types.ts';
+import type { TaskAssignment, TaskTargets } from '../engine/groups/streams/sticky.ts';
 import type { LogLevel } from '../engine/io/logger.ts';
 import type {
   CleanedSegment,
@@ -92,6 +93,10 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   assignPartitions(assignor: string, task: AssignmentTask): Promise<ReadonlyMap<string, AssignedPartitions>> {
     const job: AssignPartitionsTask = { assignor, task };
     return this.run('./jobs/assign-partitions.ts', job) as Promise<ReadonlyMap<string, AssignedPartitions>>;
+  }
+
+  assignTasks(input: TaskAssignment): Promise<TaskTargets> {
+    return this.run('./jobs/assign-tasks.ts', input) as Promise<TaskTargets>;
   }
 
   clean(

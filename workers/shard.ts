@@ -123,6 +123,7 @@ class ShardThread {
       softwareVersion: manifest.version,
       patterns: new ClientPatterns((task) => this.jobs.tryPatterns(task)),
       assignPartitions: (assignor, task) => this.jobs.assignPartitions(assignor, task),
+      assignTasks: (input) => this.jobs.assignTasks(input),
       random: new SystemRandom(),
       logger,
       clientLog,

@@ -1,11 +1,20 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { DescribedGroup } from '../protocol/generated/consumer-group-describe-response.js';
+import type { GroupCall, GroupReplies } from '../protocol/group-calls.ts';
 import type { Init } from '../protocol/types.ts';
 import { callByPartition } from './ask-groups.ts';
 import { operationBits } from './authorized-operations.ts';
 import { inOrderOf } from './repeated-groups.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
+
+interface DescribeRequest {
+  readonly groupIds: readonly string[];
+  readonly includeAuthorizedOperations: boolean;
+}
+
+type DescribeCall = Extract<GroupCall, { readonly api: `${string}Describe` }>;
+type Described<Call extends DescribeCall> = GroupReplies[Call['api']][number];
 
 /** The typical size of a member's ids and addresses. */
 const memberBytes = 200;
@@ -17,23 +26,32 @@ const memberBytes = 200;
 export function describeByPartition(
   services: BrokerServices,
   context: Request,
-  request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
+  request: DescribeRequest,
   api: 'consumerDescribe' | 'shareDescribe' | null,
   respond: (response: { readonly groups: readonly Init<DescribedGroup>[] }) => void,
 ): void {
-  const { groupIds, includeAuthorizedOperations } = request;
-  if (api === null) {
+  const callOf = api === null ? null : (groupIds: readonly string[]) => ({ api, groupIds });
+  describeWith(services, context, request, { callOf, bytesOf }, respond);
+}
+
+/** The same for any kind of group. `bytesOf`: roughly what a group takes in the answer. */
+export function describeWith<Call extends DescribeCall>(
+  services: BrokerServices,
+  context: Request,
+  { groupIds, includeAuthorizedOperations }: DescribeRequest,
+  kind: { readonly callOf: ((ids: readonly string[]) => Call) | null; bytesOf(group: Described<Call>): number },
+  respond: (response: { readonly groups: readonly Described<Call>[] }) => void,
+): void {
+  if (kind.callOf === null) {
     respond({ groups: groupIds.map((groupId) => ({ groupId, errorCode: errorCode.UNSUPPORTED_VERSION })) });
     return;
   }
-  const described = new Map<string, Init<DescribedGroup>>([
-    ['', { groupId: '', errorCode: errorCode.INVALID_GROUP_ID }],
-  ]);
+  const described = new Map<string, Described<Call>>([['', { groupId: '', errorCode: errorCode.INVALID_GROUP_ID }]]);
   callByPartition(
     services,
     context,
     new Set(groupIds).difference(described),
-    (ids) => ({ api, groupIds: ids }),
+    kind.callOf,
     (ids, code, reply) => {
       for (const [index, groupId] of ids.entries()) {
         const group = reply?.[index] ?? { groupId, errorCode: code };
@@ -44,7 +62,7 @@ export function describeByPartition(
         );
       }
     },
-    () => respond({ groups: inOrderOf(groupIds, described, bytesOf) }),
+    () => respond({ groups: inOrderOf(groupIds, described, kind.bytesOf) }),
   );
 }
 

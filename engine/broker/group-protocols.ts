@@ -18,3 +18,9 @@ export function shareGroupRefusal(services: BrokerServices, groupId: string): nu
   if (!servesShareGroups(services)) return errorCode.UNSUPPORTED_VERSION;
   return groupId === '' || !isWritable(groupId) ? errorCode.INVALID_GROUP_ID : 0;
 }
+
+/** Whether streams groups are switched on, for the cluster and on this broker. */
+export function servesStreamsGroups(services: BrokerServices): boolean {
+  const level = services.cluster().features.find(({ name }) => name === 'streams.version')?.level ?? 0;
+  return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes('streams');
+}

@@ -8,6 +8,7 @@ import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
+import type { CreatableTopicResult } from '../protocol/generated/create-topics-response.js';
 import type { Reader } from '../protocol/reader.ts';
 import type { ShareStateService } from '../protocol/share-state.ts';
 import type { Init } from '../protocol/types.ts';
@@ -58,6 +59,12 @@ export interface BrokerServices {
     names: readonly string[],
     request: Request,
     created: (errors: ReadonlyMap<string, number>) => void,
+  ): void;
+  /** Creates topics with the permissions of the request's sender. A topic without a result may not exist. */
+  createTopicsAs(
+    request: Request,
+    topics: readonly InternalTopic[],
+    created: (results: readonly CreatableTopicResult[]) => void,
   ): void;
   /** Asks the owner of a partition a rare question. Undefined: the owner died before it could answer. */
   askPartition(owner: ThreadIndex, question: PartitionQuestion, answered: (answer: unknown) => void): void;

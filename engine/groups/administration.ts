@@ -58,7 +58,7 @@ export function listGroups(
   typesFilter: readonly string[],
   waiter: Waiter,
 ): void {
-  const states = new Set(statesFilter.map((state) => state.toLowerCase()));
+  const states = new Set(statesFilter.map((state) => state.toLowerCase().replace('not_ready', 'notready')));
   const isWanted = (state: string): boolean => states.size === 0 || states.has(state.toLowerCase());
   const types = new Set(typesFilter.map((type) => type.toLowerCase()));
   const isOfType = (type: string): boolean => types.size === 0 || types.has(type);

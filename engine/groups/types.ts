@@ -11,6 +11,7 @@ import type { GroupRecord } from './group-records.ts';
 import type { OffsetStore } from './offset-store.ts';
 import type { Rebalances } from './rebalances.ts';
 import type { StateJob, StateJobDone } from './share/state-jobs.ts';
+import type { AssignTasks, TasksAssigned } from './streams/targets.ts';
 
 /** The broker's settings that a machine uses. */
 export interface GroupConfig {
@@ -62,6 +63,7 @@ export interface GroupSettings {
 /** Work that would take too long on the machine's thread. The result comes back as a call. */
 export type GroupMessage =
   | StateJob
+  | AssignTasks
   | {
       readonly kind: 'resolvePatterns';
       readonly groupId: string;
@@ -82,7 +84,7 @@ export interface AssignmentJob {
 export type GroupEffect = MachineEffect<GroupReplies[GroupApi], GroupRecord, GroupMessage>;
 
 /** The result of a message. No client waits for it. */
-export type GroupResult = StateJobDone | PatternsResolved | TargetsFound;
+export type GroupResult = StateJobDone | PatternsResolved | TargetsFound | TasksAssigned;
 
 export interface TargetsFound {
   readonly api: 'targetsFound';
@@ -119,6 +121,7 @@ export type GroupEvent =
   | 'completedRebalances'
   | 'consumerRebalances'
   | 'shareRebalances'
+  | 'streamsRebalances'
   | 'committedOffsets'
   | 'expiredOffsets'
   | 'deletedOffsets';

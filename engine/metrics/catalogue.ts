@@ -73,6 +73,8 @@ kafka_server_group_coordinator_metrics_group_count | gauge | protocol | Groups t
 kafka_server_group_coordinator_metrics_consumer_group_count | gauge | state | Groups of the consumer protocol that this node coordinates: empty, assigning (new targets are due), reconciling (members wait for partitions) or stable.
 kafka_server_group_coordinator_metrics_group_completed_rebalance_count | gauge | | Rebalances of classic groups completed since the node started.
 kafka_server_group_coordinator_metrics_consumer_group_rebalance_count | gauge | | Rebalances of groups of the consumer protocol begun since the node started.
+kafka_server_group_coordinator_metrics_streams_group_count | gauge | state | Streams groups that this node coordinates: empty, not_ready (topics are missing or do not fit), assigning, reconciling or stable.
+kafka_server_group_coordinator_metrics_streams_group_rebalance_count | gauge | | Rebalances of streams groups begun since the node started.
 kafka_server_group_coordinator_metrics_offset_commit_count | gauge | | Offsets committed since the node started.
 kafka_server_group_coordinator_metrics_share_group_count | gauge | state | Share groups that this node coordinates: empty or stable.
 kafka_server_group_coordinator_metrics_share_group_rebalance_count | gauge | | Rebalances of share groups begun since the node started.

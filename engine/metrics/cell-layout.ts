@@ -33,6 +33,7 @@ export const counterNames = [
   'failedIsrUpdates',
   'completedRebalances',
   'consumerRebalances',
+  'streamsRebalances',
   'committedOffsets',
   'shareRebalances',
   'shareStateWrites',
@@ -53,6 +54,11 @@ const groupGauges = [
   'assigningConsumerGroups',
   'reconcilingConsumerGroups',
   'stableConsumerGroups',
+  'emptyStreamsGroups',
+  'notReadyStreamsGroups',
+  'assigningStreamsGroups',
+  'reconcilingStreamsGroups',
+  'stableStreamsGroups',
   'groupOffsets',
 ] as const;
 const cleanerGauges = ['dirtiestPercent', 'uncleanableLogs', 'cleanerLookAgeMs'] as const;

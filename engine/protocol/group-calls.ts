@@ -22,6 +22,7 @@ import type { OffsetFetchResponseGroup } from './generated/offset-fetch-response
 import type { SyncGroupRequest } from './generated/sync-group-request.js';
 import type { SyncGroupResponse } from './generated/sync-group-response.js';
 import type { ShareGroupCall, ShareGroupReplies } from './share-group-calls.ts';
+import type { StreamsCall, StreamsReplies } from './streams-calls.ts';
 import type { Init } from './types.ts';
 
 /** The client that calls, and the version of the API. */
@@ -45,6 +46,7 @@ export interface ConsumerHeartbeatCall {
 export type GroupCall =
   | ConsumerHeartbeatCall
   | ShareGroupCall
+  | StreamsCall
   | { readonly api: 'joinGroup'; readonly request: JoinGroupRequest; readonly caller: GroupCaller }
   | { readonly api: 'syncGroup'; readonly request: SyncGroupRequest }
   | { readonly api: 'heartbeat'; readonly request: HeartbeatRequest }
@@ -74,7 +76,7 @@ export type GroupCall =
 export type GroupApi = GroupCall['api'];
 
 /** The answer to each call. */
-export interface GroupReplies extends ShareGroupReplies {
+export interface GroupReplies extends ShareGroupReplies, StreamsReplies {
   readonly consumerHeartbeat: Init<ConsumerGroupHeartbeatResponse>;
   readonly joinGroup: Init<JoinGroupResponse>;
   readonly syncGroup: Init<SyncGroupResponse>;

@@ -19,7 +19,7 @@ import type { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { BrokerCalls } from './broker-calls.ts';
 import type { Forwarder } from './controller/forwarder.ts';
 import { requestProducerIdBlock } from './controller/producer-id-blocks.ts';
-import { createInternalTopic, createTopicsFor } from './controller/topic-creation.ts';
+import { createInternalTopic, createTopicsAs, createTopicsFor } from './controller/topic-creation.ts';
 import type { FetchRouter } from './fetch/fetch-router.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
 import type { Questions } from './partitions/questions.ts';
@@ -86,6 +86,15 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     createTopics: (names, request, created) => {
       const { fixed } = config.effective;
       createTopicsFor(names, request, fixed, forwarder).then(created, (error: unknown) => fail(request, error));
+    },
+    createTopicsAs: (request, topics, created) => {
+      const failed = (err: unknown) => {
+        environment.logger.error({ err }, 'topics could not be created');
+        return { topics: [] };
+      };
+      createTopicsAs(request, topics, forwarder)
+        .catch(failed)
+        .then((response) => created(response.topics));
     },
     logDirectories: (answered) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, answered),
     isOffline: (row) => {

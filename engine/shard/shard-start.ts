@@ -9,6 +9,7 @@ import type { Random } from '../base/random.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
 import type { ConnectionMoves } from '../connections/moved-connection.ts';
 import type { AssignedPartitions, AssignmentTask } from '../groups/consumer/assign/types.ts';
+import type { TaskAssignment, TaskTargets } from '../groups/streams/sticky.ts';
 import type { CleaningJobs } from '../log/compaction/cleaning-request.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
@@ -84,6 +85,8 @@ export interface ShardEnvironment {
     assignor: string,
     task: AssignmentTask,
   ) => Promise<ReadonlyMap<string, AssignedPartitions>>;
+  /** The same for streams groups. */
+  readonly assignTasks?: (input: TaskAssignment) => Promise<TaskTargets>;
   /** Looks up hosts that the configuration names; absent if names are not looked up. */
   readonly lookUp?: HostLookup;
   /** Connects to other brokers; without it nothing is replicated from them. */

@@ -2,6 +2,7 @@
  * The same courses of group requests told to Apache Kafka and to a node of ours: their answers agree in every field, apart
  * from ids, ports and wording. Then what both have written: Apache's tool reads ours as it reads its own.
  */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -22,6 +23,14 @@ import { consumerGroupStories } from './consumer-group-stories.ts';
 import { groupStories } from './group-stories.ts';
 import { handOverStories } from './hand-over-stories.ts';
 import { RandomCourse } from './random-consumers.ts';
+import {
+  randomTopology,
+  recordsOfCourses,
+  refusals,
+  StreamsCourse,
+  streamsProperties,
+  Twins,
+} from './streams-courses.ts';
 
 const rack = 'r1';
 
@@ -39,6 +48,7 @@ const properties = {
   'group.consumer.min.session.timeout.ms': '300',
   'group.consumer.min.heartbeat.interval.ms': '100',
   'group.consumer.assignment.interval.ms': '0',
+  ...streamsProperties,
 };
 
 let apache: ApacheKafka | undefined;
@@ -183,4 +193,23 @@ test('the offsets topic holds the records that Apache Kafka writes for the same 
   const theirs = await dump(tools, apache.logDirectory, topicIds[0]!);
   assert.ok(theirs.length > 50);
   assert.deepEqual(await dump(tools, ours.directory, topicIds[1]!), theirs);
+});
+
+// These come last, because they create further topics.
+test(`streams groups, MILLRACE_SEED=${randomSeed}: answers and records are Apache Kafka's`, async (t) => {
+  if (apache === undefined || ours === undefined) {
+    requireApacheKafka(t);
+    return;
+  }
+  const twins = new Twins(await TestConnection.connect(apache.port), await TestConnection.connect(ours.port));
+  t.after(() => twins.connections.map((connection) => connection.close()));
+  const seeds = Array.from({ length: byLength(4, 150) }, (_, index) => randomSeed + index);
+  await twins.prepare(seeds);
+  await refusals(twins);
+  for (const seed of seeds) await new StreamsCourse(twins, seed).run(120);
+  const [theirs, written] = await Promise.all(twins.connections.map(recordsOfCourses));
+  assert.ok(theirs!.length > 200);
+  for (const [index, record] of theirs!.entries()) assert.equal(written![index], record, `after ${theirs![index - 1]}`);
+  assert.equal(written!.length, theirs!.length);
+  for (const seed of seeds) await randomTopology(twins, seed);
 });

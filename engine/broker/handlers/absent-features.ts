@@ -2,9 +2,6 @@ import { errorCode } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import type { ShareAcknowledgeResponse } from '../../protocol/generated/share-acknowledge-response.js';
 import type { ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
-import type { StreamsGroupDescribeResponse } from '../../protocol/generated/streams-group-describe-response.js';
-import type { StreamsGroupHeartbeatResponse } from '../../protocol/generated/streams-group-heartbeat-response.js';
-import type { StreamsGroupTopologyDescriptionUpdateResponse } from '../../protocol/generated/streams-group-topology-description-update-response.js';
 import type { Init } from '../../protocol/types.ts';
 import {
   type Authorisation,
@@ -32,8 +29,6 @@ function answer<Res, Services = unknown>(
 
 const unsupported = { errorCode: errorCode.UNSUPPORTED_VERSION };
 const readGroup = needs('Read', 'Group');
-const describeGroup = needs('Describe', 'Group');
-const describeTopic = needs('Describe', 'Topic');
 
 const groups: readonly Api<unknown>[] = [
   {
@@ -48,33 +43,11 @@ const groups: readonly Api<unknown>[] = [
     absent: 'share groups',
     handler: answer<ShareAcknowledgeResponse>(() => unsupported),
   },
-  {
-    key: apiKey.StreamsGroupHeartbeat,
-    authorise: notChecked(readGroup, describeTopic, needs('Create', 'Topic', 'if it creates the topic')),
-    absent: 'streams groups',
-    handler: answer<StreamsGroupHeartbeatResponse>(() => ({ ...unsupported, status: [] })),
-  },
-  {
-    key: apiKey.StreamsGroupDescribe,
-    authorise: notChecked(describeGroup, describeTopic),
-    absent: 'streams groups',
-    handler: answer<StreamsGroupDescribeResponse>(refuseGroups),
-  },
-  {
-    key: apiKey.StreamsGroupTopologyDescriptionUpdate,
-    authorise: notChecked(readGroup),
-    absent: 'streams groups',
-    handler: answer<StreamsGroupTopologyDescriptionUpdateResponse>(() => unsupported),
-  },
 ];
 
 /** The permissions are those of Apache Kafka. All clients get the same answer here, so nothing is checked. */
 function notChecked(...permissions: readonly Permission[]): Authorisation {
   return checkedBy(unchecked, ...permissions);
-}
-
-function refuseGroups({ groupIds }: { readonly groupIds: readonly string[] }) {
-  return { groups: groupIds.map((groupId) => ({ groupId, ...unsupported })) };
 }
 
 export const absentBrokerApis: readonly Api<BrokerServices>[] = groups;

@@ -23,6 +23,7 @@ import {
   checkOffsetDelete,
 } from '../../security/checks/groups.ts';
 import { checkOffsetFetch } from '../../security/checks/offset-fetch.ts';
+import { checkStreamsGroupDescribe, checkStreamsGroupHeartbeat } from '../../security/checks/streams-groups.ts';
 import { mayDescribeTokens } from '../../security/checks/tokens.ts';
 import {
   checkDeleteRecords,
@@ -87,6 +88,9 @@ import { handleGetTelemetrySubscriptions } from './71-get-telemetry-subscription
 import { handlePushTelemetry } from './72-push-telemetry.ts';
 import { handleListConfigResources } from './74-list-config-resources.ts';
 import { handleDescribeTopicPartitions } from './75-describe-topic-partitions.ts';
+import { handleStreamsGroupHeartbeat } from './88-streams-group-heartbeat.ts';
+import { handleStreamsGroupDescribe } from './89-streams-group-describe.ts';
+import { handleStreamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts';
 import { absentBrokerApis } from './absent-features.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
@@ -313,6 +317,26 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
     key: apiKey.ConsumerGroupDescribe,
     authorise: checkedBy(checkConsumerGroupDescribe, describeGroup, describeTopic),
     handler: decoded(handleConsumerGroupDescribe),
+  },
+  {
+    key: apiKey.StreamsGroupHeartbeat,
+    authorise: checkedBy(
+      checkStreamsGroupHeartbeat,
+      readGroup,
+      describeTopic,
+      needs('Create', 'Topic', 'if it creates the topic'),
+    ),
+    handler: decoded(handleStreamsGroupHeartbeat),
+  },
+  {
+    key: apiKey.StreamsGroupDescribe,
+    authorise: checkedBy(checkStreamsGroupDescribe, describeGroup, describeTopic),
+    handler: decoded(handleStreamsGroupDescribe),
+  },
+  {
+    key: apiKey.StreamsGroupTopologyDescriptionUpdate,
+    authorise: checkedBy(checkMember, readGroup),
+    handler: decoded(handleStreamsGroupTopologyDescriptionUpdate),
   },
   { key: apiKey.DescribeCluster, authorise: nothing, handler: decoded(handleDescribeCluster) },
   {

@@ -27,12 +27,18 @@ export function findMember(served: ServedGroup, claim: Claim): ConsumerMember | 
   return epochRefusal(known, claim) ?? known;
 }
 
+interface Roll<Member> {
+  readonly id: string;
+  readonly members: ReadonlyMap<string, Member>;
+  memberOfInstance(instanceId: string): Member | undefined;
+}
+
 /** The member that a client claims to be. */
-export function claimedMember(
-  { group }: ServedGroup,
+export function claimedMember<Member extends { readonly id: string }>(
+  { group }: { readonly group: Roll<Member> },
   memberId: string,
   instanceId: string | null,
-): ConsumerMember | Refusal {
+): Member | Refusal {
   if (instanceId === null) return group.members.get(memberId) ?? unknownMember(group.id, memberId);
   const known = group.memberOfInstance(instanceId);
   if (known === undefined) return refusal(errorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`);
@@ -43,6 +49,11 @@ export function claimedMember(
 
 function unknownMember(groupId: string, memberId: string): Refusal {
   return refusal(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
+}
+
+export function unreleasedInstance(memberId: string, owner: Pick<ConsumerMember, 'id' | 'instanceId'>): Refusal {
+  const reason = `Static member ${memberId} with instance id ${owner.instanceId} cannot join the group because the instance id is owned by ${owner.id} member.`;
+  return refusal(errorCode.UNRELEASED_INSTANCE_ID, reason);
 }
 
 /**
@@ -59,8 +70,7 @@ export function joinAsInstance(
   const before = group.memberOfInstance(instanceId);
   if (before === undefined) return group.members.get(memberId) ?? newMember(memberId);
   if (!isClassic && before.classic === null && before.epoch !== restartingEpoch) {
-    const reason = `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ${before.id} member.`;
-    return refusal(errorCode.UNRELEASED_INSTANCE_ID, reason);
+    return unreleasedInstance(memberId, before);
   }
   const member = { ...before, id: memberId, epoch: 0, previousEpoch: 0 };
   const target = targetOf(group, before.id);

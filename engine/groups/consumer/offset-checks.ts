@@ -5,9 +5,9 @@ import type { ConsumerMember } from './member.ts';
 import type { ServedGroup } from './served-group.ts';
 
 /** The first version of OffsetCommit in which members of the consumer protocol get errors about old epochs. */
-const memberEpochSince = 9;
+export const memberEpochSince = 9;
 /** For commits in transactions, this is the first version with topic ids. */
-const memberEpochSinceInTransactions = 10;
+export const memberEpochSinceInTransactions = 10;
 
 interface Commit {
   readonly request: OffsetCommitRequest;

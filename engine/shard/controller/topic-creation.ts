@@ -25,11 +25,18 @@ export async function createTopicsFor(
   const given = (key: string): number => (config.originals.has(key) ? config.values.number(key) : -1);
   const sizes = { numPartitions: given('num.partitions'), replicationFactor: given('default.replication.factor') };
   const topics = names.map((name) => ({ name, ...sizes }));
-  const origin = originOf(request);
-  const response = await create(topics, (key, version, body, answered) =>
-    forwarder.send(key, version, origin, body, answered),
-  );
+  const response = await createTopicsAs(request, topics, forwarder);
   return new Map(response.topics.map((topic) => [topic.name, clientCode(topic.errorCode)]));
+}
+
+/** Creates topics with the permissions of the request's sender. */
+export function createTopicsAs(
+  request: Request,
+  topics: Init<CreateTopicsRequest>['topics'],
+  forwarder: Forwarder,
+): Promise<CreateTopicsResponse> {
+  const origin = originOf(request);
+  return create(topics, (key, version, body, answered) => forwarder.send(key, version, origin, body, answered));
 }
 
 /** Creates an internal topic with the broker's permissions. Returns the error code; 0 also if the topic exists. */

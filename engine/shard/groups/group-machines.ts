@@ -86,6 +86,11 @@ export function countGroups(machines: GroupMachines): Record<GroupGauge, number>
     stableConsumerGroups: 0,
     emptyShareGroups: 0,
     stableShareGroups: 0,
+    emptyStreamsGroups: 0,
+    notReadyStreamsGroups: 0,
+    assigningStreamsGroups: 0,
+    reconcilingStreamsGroups: 0,
+    stableStreamsGroups: 0,
     groupOffsets: 0,
   };
   for (const { usage, offsets } of machines.loaded()) {
@@ -100,6 +105,11 @@ export function countGroups(machines: GroupMachines): Record<GroupGauge, number>
     held.stableConsumerGroups += usage.consumers.Stable;
     held.emptyShareGroups += usage.share.Empty ?? 0;
     held.stableShareGroups += usage.share.Stable ?? 0;
+    held.emptyStreamsGroups += usage.streams.Empty ?? 0;
+    held.notReadyStreamsGroups += usage.streams.NotReady ?? 0;
+    held.assigningStreamsGroups += usage.streams.Assigning ?? 0;
+    held.reconcilingStreamsGroups += usage.streams.Reconciling ?? 0;
+    held.stableStreamsGroups += usage.streams.Stable ?? 0;
     held.groupOffsets += offsets.size;
   }
   return held;

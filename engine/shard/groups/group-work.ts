@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.ts';
 import { noPatterns } from '../../base/patterns.ts';
 import { assignPartitions } from '../../groups/consumer/assign/assignors.ts';
+import { assignTasks } from '../../groups/streams/sticky.ts';
 import type { GroupMessage, GroupResult } from '../../groups/types.ts';
 import type { GroupCaller } from '../../protocol/group-calls.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
@@ -9,7 +10,7 @@ import type { ShardEnvironment } from '../shard-start.ts';
 import type { ShardTopics } from './shard-topics.ts';
 import { topicsOfPatterns } from './topics-of-patterns.ts';
 
-export type GroupWorkEnvironment = Pick<ShardEnvironment, 'patterns' | 'assignPartitions'>;
+export type GroupWorkEnvironment = Pick<ShardEnvironment, 'patterns' | 'assignPartitions' | 'assignTasks'>;
 
 /** Does work that would take too long on a shard's thread, in the background if the environment supports that. */
 export function groupWork(
@@ -32,6 +33,11 @@ export function groupWork(
       const isVisible = visibleTo(message.caller, authorizer);
       const found = await topicsOfPatterns(message.patterns, topics.directory, patterns, isVisible).catch(failed);
       return { api: 'patternsResolved', groupId, version, found: found ?? new Map() };
+    }
+    if (message.kind === 'assignTasks') {
+      const { job } = message;
+      const targets = environment.assignTasks?.(job.input).catch(failed) ?? assignTasks(job.input);
+      return { api: 'tasksAssigned', groupId, job, targets: await targets };
     }
     const { job } = message;
     return { api: 'targetsFound', groupId, job, targets: await assign(job.assignor, job.task).catch(failed) };

@@ -56,6 +56,7 @@ export async function readKeyed(
   topic: string,
   partition: number,
   offset = 0,
+  encoding: BufferEncoding = 'utf8',
 ): Promise<KeyedRecord[]> {
   const records: KeyedRecord[] = [];
   for (let next = offset; ; ) {
@@ -72,7 +73,7 @@ export async function readKeyed(
     const batches = splitBatches(answer.records ?? new Uint8Array(0));
     if (batches.length === 0) throw new Error(`nothing at ${next} of ${topic}-${partition}, below its high watermark`);
     for (const batch of batches) {
-      for (const record of recordsOf(batch)) {
+      for (const record of recordsOf(batch, encoding)) {
         if (record.offset >= next) records.push(record);
       }
       next = batchLastOffset(batch, 0) + 1;
@@ -80,7 +81,7 @@ export async function readKeyed(
   }
 }
 
-function recordsOf(batch: Uint8Array): KeyedRecord[] {
+function recordsOf(batch: Uint8Array, encoding: BufferEncoding): KeyedRecord[] {
   if (!isIntactBatch(batch, 0, batch.length, checksum)) throw new Error('a batch whose checksum is wrong');
   if (batchIsControl(batch, 0)) return [];
   const cursor = new RecordCursor();
@@ -99,7 +100,7 @@ function recordsOf(batch: Uint8Array): KeyedRecord[] {
   while (cursor.next()) {
     const { bytes, keyAt, keyLength, valueAt, valueLength } = cursor;
     const textOf = (at: number, length: number) =>
-      length < 0 ? null : Buffer.from(bytes.buffer, bytes.byteOffset + at, length).toString();
+      length < 0 ? null : Buffer.from(bytes.buffer, bytes.byteOffset + at, length).toString(encoding);
     records.push({
       offset: baseOffset + cursor.offsetDelta,
       key: textOf(keyAt, keyLength),

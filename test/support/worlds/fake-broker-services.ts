@@ -327,6 +327,7 @@ export class FakeBroker {
         this.created.push(...names);
         created(this.onCreate(names));
       },
+      createTopicsAs: (_request, topics) => this.internalTopics.push(...topics),
       createInternalTopic: (topic, _request, created) => {
         this.internalTopics.push(topic);
         created(this.onCreateInternal(topic));

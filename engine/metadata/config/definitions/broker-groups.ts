@@ -44,22 +44,22 @@ group.share.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only 
 group.share.partition.max.record.locks | INT | 2000 | [100,...,10000] | medium | read-only, no effect | How many records of one partition a share group may hold unacknowledged.
 group.share.record.lock.duration.ms | INT | 30000 | [1000,...,3600000] | medium | read-only, no effect | How long a record handed to a member of a share group is kept from the others.
 group.share.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | A member of a share group that sent no heartbeat for this long is put out of the group.
-group.streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide, no effect | Least time between two computations of a streams group's assignment.
+group.streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of a streams group's assignment.
 group.streams.assignors | LIST | sticky | non-empty list | medium | read-only, no effect | The assignors of streams groups; a group that names none gets the first.
-group.streams.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only, no effect | Heartbeat interval that members of a streams group are told.
-group.streams.initial.rebalance.delay.ms | INT | 3000 | [0,...] | medium | read-only, no effect | How long the first rebalance of an empty streams group waits for more members.
-group.streams.max.assignment.interval.ms | INT | 15000 | [0,...] | medium | read-only, no effect | Largest assignment interval that a streams group may be configured with.
-group.streams.max.heartbeat.interval.ms | INT | 15000 | [1,...] | medium | read-only, no effect | Largest heartbeat interval that a streams group may be configured with.
-group.streams.max.session.timeout.ms | INT | 60000 | [1,...] | medium | read-only, no effect | Largest session timeout that a streams group may be configured with.
-group.streams.max.size | INT | 2147483647 | [1,...] | medium | read-only, no effect | How many members a streams group may have.
-group.streams.max.standby.replicas | INT | 2 | [0,...] | medium | read-only, no effect | Most standby replicas a task that a streams group may be configured with.
-group.streams.min.assignment.interval.ms | INT | 0 | [0,...] | medium | read-only, no effect | Smallest assignment interval that a streams group may be configured with.
-group.streams.min.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only, no effect | Smallest heartbeat interval that a streams group may be configured with.
-group.streams.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only, no effect | Smallest session timeout that a streams group may be configured with.
-group.streams.num.standby.replicas | INT | 0 | [0,...] | medium | read-only, no effect | Standby replicas of each stateful task of a streams group.
-group.streams.rack.aware.assignment.tags | LIST | | list | low | read-only, no effect | Client tags over which the standby replicas of a streams group are spread.
-group.streams.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only, no effect | A member of a streams group that sent no heartbeat for this long is put out of the group.
-group.streams.topology.description.plugin.class | CLASS | null | | medium | read-only, no effect | Java class that keeps descriptions of streams topologies in Apache Kafka.
+group.streams.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Heartbeat interval that members of a streams group are told.
+group.streams.initial.rebalance.delay.ms | INT | 3000 | [0,...] | medium | read-only | How long the first rebalance of an empty streams group waits for more members.
+group.streams.max.assignment.interval.ms | INT | 15000 | [0,...] | medium | read-only | Largest assignment interval that a streams group may be configured with.
+group.streams.max.heartbeat.interval.ms | INT | 15000 | [1,...] | medium | read-only | Largest heartbeat interval that a streams group may be configured with.
+group.streams.max.session.timeout.ms | INT | 60000 | [1,...] | medium | read-only | Largest session timeout that a streams group may be configured with.
+group.streams.max.size | INT | 2147483647 | [1,...] | medium | read-only | How many members a streams group may have.
+group.streams.max.standby.replicas | INT | 2 | [0,...] | medium | read-only | Most standby replicas a task that a streams group may be configured with.
+group.streams.min.assignment.interval.ms | INT | 0 | [0,...] | medium | read-only | Smallest assignment interval that a streams group may be configured with.
+group.streams.min.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Smallest heartbeat interval that a streams group may be configured with.
+group.streams.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | Smallest session timeout that a streams group may be configured with.
+group.streams.num.standby.replicas | INT | 0 | [0,...] | medium | read-only | Standby replicas of each stateful task of a streams group.
+group.streams.rack.aware.assignment.tags | LIST | | list | low | read-only | Client tags that every member of a streams group should have; members without them are told so.
+group.streams.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | A member of a streams group that sent no heartbeat for this long is put out of the group.
+group.streams.topology.description.plugin.class | CLASS | null | | medium | read-only | With any value, streams groups keep a description of their topology. No class is loaded.
 offset.metadata.max.bytes | INT | 4096 | | high | read-only | Largest text that a consumer may leave with a committed offset.
 offsets.commit.timeout.ms | INT | 5000 | [1,...] | high | read-only | How long a commit of offsets waits for the replicas of the offsets topic.
 offsets.load.buffer.size | INT | 5242880 | [1,...] | high | read-only | How many bytes at a time are read from the offsets topic when a group partition is loaded.

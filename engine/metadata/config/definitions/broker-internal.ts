@@ -11,12 +11,12 @@ group.share.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, 
 group.share.dlq.manager.class.name | STRING | org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager | | medium | read-only, no effect | Java class that writes to dead-letter topics in Apache Kafka.
 group.share.initialize.retry.interval.ms | INT | 30000 | [1,...] | low | read-only | Pause before the initialisation of share state is tried again.
 group.share.persister.class.name | STRING | org.apache.kafka.server.share.persister.DefaultStatePersister | | medium | read-only, no effect | Java class that keeps share state in Apache Kafka.
-group.streams.acceptable.recovery.lag | LONG | 10000 | [0,...] | medium | read-only, no effect | By how many records a streams task may lag and still count as caught up.
-group.streams.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether assignments of streams groups are computed on a thread of their own.
-group.streams.max.warmup.replicas | INT | 20 | [0,...] | medium | read-only, no effect | Most warm-up replicas that a streams group may be configured with.
-group.streams.min.task.offset.interval.ms | INT | 15000 | [1,...] | medium | read-only, no effect | Smallest interval of task offsets that a streams group may be configured with.
-group.streams.num.warmup.replicas | INT | 2 | [0,...] | medium | read-only, no effect | Warm-up replicas of a streams group.
-group.streams.task.offset.interval.ms | INT | 60000 | [1,...] | medium | read-only, no effect | How often members of a streams group report the offsets of their tasks.
+group.streams.acceptable.recovery.lag | LONG | 10000 | [0,...] | medium | read-only | By how many records a streams task may lag and still count as caught up.
+group.streams.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide | Whether assignments of streams groups are computed on a thread of their own.
+group.streams.max.warmup.replicas | INT | 20 | [0,...] | medium | read-only | Most warm-up replicas that a streams group may be configured with.
+group.streams.min.task.offset.interval.ms | INT | 15000 | [1,...] | medium | read-only | Smallest interval of task offsets that a streams group may be configured with.
+group.streams.num.warmup.replicas | INT | 2 | [0,...] | medium | read-only | How many tasks of a streams group warm up on their next member at a time; with 0, tasks move at once.
+group.streams.task.offset.interval.ms | INT | 60000 | [1,...] | medium | read-only | How often members of a streams group report the offsets of their tasks.
 internal.metadata.delete.delay.millis | LONG | 60000 | | low | read-only, no effect | How long files of deleted metadata segments and snapshots stay on disk under another name.
 internal.metadata.log.segment.bytes | INT | null | | low | read-only | Size at which a segment of the metadata log is closed, without a lower bound; for tests.
 internal.metadata.max.batch.size.in.bytes | INT | 8388608 | | low | read-only, no effect | Largest batch of metadata records.

@@ -14,21 +14,21 @@ share.partition.max.record.locks | INT | 2000 | [100,...] | medium | cluster-wid
 share.record.lock.duration.ms | INT | 30000 | [1000,...] | medium | cluster-wide, no effect | How long a record handed to a member is kept from the others.
 share.renew.acknowledge.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether members may prolong the lock on a record.
 share.session.timeout.ms | INT | 45000 | [1,...] | medium | cluster-wide | A member that sent no heartbeat for this long is put out of the share group.
-streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide, no effect | Least time between two computations of the streams group's assignment.
+streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of the streams group's assignment.
 streams.assignor.name | STRING | null | | medium | cluster-wide, no effect | The assignor of the streams group; null for the first of the broker.
-streams.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | cluster-wide, no effect | Heartbeat interval that the streams group's members are told.
-streams.initial.rebalance.delay.ms | INT | 3000 | [0,...] | medium | cluster-wide, no effect | How long the first rebalance of the empty group waits for more members.
-streams.num.standby.replicas | INT | 0 | [0,...] | medium | cluster-wide, no effect | Standby replicas of each stateful task.
-streams.rack.aware.assignment.tags | LIST | | list | low | cluster-wide, no effect | Client tags over which standby replicas are spread.
-streams.session.timeout.ms | INT | 45000 | [1,...] | medium | cluster-wide, no effect | A member that sent no heartbeat for this long is put out of the streams group.
+streams.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | cluster-wide | Heartbeat interval that the streams group's members are told.
+streams.initial.rebalance.delay.ms | INT | 3000 | [0,...] | medium | cluster-wide | How long the first rebalance of the empty group waits for more members.
+streams.num.standby.replicas | INT | 0 | [0,...] | medium | cluster-wide | Standby replicas of each stateful task.
+streams.rack.aware.assignment.tags | LIST | | list | low | cluster-wide | Client tags that every member should have; members without them are told so.
+streams.session.timeout.ms | INT | 45000 | [1,...] | medium | cluster-wide | A member that sent no heartbeat for this long is put out of the streams group.
 `;
 
 /** Apache Kafka's internal keys of groups: accepted, and not described to clients. */
 export const groupInternalTable = `
 consumer.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide | Whether the group's assignment is computed on a thread of its own.
 share.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether the share group's assignment is computed on a thread of its own.
-streams.acceptable.recovery.lag | LONG | 10000 | [0,...] | medium | cluster-wide, no effect | By how many records a task may lag and still count as caught up.
-streams.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide, no effect | Whether the streams group's assignment is computed on a thread of its own.
-streams.num.warmup.replicas | INT | 2 | [0,...] | medium | cluster-wide, no effect | Warm-up replicas of the group.
-streams.task.offset.interval.ms | INT | 60000 | [1,...] | medium | cluster-wide, no effect | How often members report the offsets of their tasks.
+streams.acceptable.recovery.lag | LONG | 10000 | [0,...] | medium | cluster-wide | By how many records a task may lag and still count as caught up.
+streams.assignor.offload.enable | BOOLEAN | true | | medium | cluster-wide | Whether the streams group's assignment is computed on a thread of its own.
+streams.num.warmup.replicas | INT | 2 | [0,...] | medium | cluster-wide | How many tasks warm up on their next member at a time; with 0, tasks move at once.
+streams.task.offset.interval.ms | INT | 60000 | [1,...] | medium | cluster-wide | How often members report the offsets of their tasks.
 `;

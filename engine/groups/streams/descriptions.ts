@@ -1,0 +1,87 @@
+/**
+ * Descriptions of topologies (KIP-1331). Apache Kafka hands them to a plugin. Here a description is part of the record
+ * of its topology, so it moves with the coordinator and ends with the group.
+ */
+import type { Waiter } from '../../base/topic-machine.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import {
+  decodeStreamsGroupTopologyDescriptionUpdateRequest,
+  encodeStreamsGroupTopologyDescriptionUpdateRequest,
+  type TopologyDescription,
+} from '../../protocol/generated/streams-group-topology-description-update-request.js';
+import { Reader } from '../../protocol/reader.ts';
+import { nodeType, type StreamsDescriptionCall } from '../../protocol/streams-calls.ts';
+import { Writer } from '../../protocol/writer.ts';
+import { claimedMember } from '../consumer/membership.ts';
+import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { decide } from '../decisions.ts';
+import { groupOfType, missingGroup } from '../lookup.ts';
+import type { GroupContext } from '../types.ts';
+import { streamsLimits } from './limits.ts';
+import { blankFault, invalidRequest } from './request-checks.ts';
+import type { ServedStreams } from './served-streams.ts';
+
+/** Whether the member that is being answered should send a description. One member at a time is asked. */
+export function asksForDescription({ now }: GroupContext, served: ServedStreams): boolean {
+  if (served.group.topology?.description !== null || now.monotonicMs < served.descriptionDueMs) return false;
+  const pauseMs = streamsLimits.descriptionPauseMs * 2 ** served.descriptionRequests;
+  served.descriptionDueMs = now.monotonicMs + Math.min(pauseMs, streamsLimits.longestDescriptionPauseMs);
+  served.descriptionRequests += 1;
+  return true;
+}
+
+export function readDescription(bytes: Uint8Array): TopologyDescription {
+  return decodeStreamsGroupTopologyDescriptionUpdateRequest(new Reader(bytes), 0).topologyDescription;
+}
+
+/** StreamsGroupTopologyDescriptionUpdate: a member sends the description. */
+export function updateDescription(context: GroupContext, { request }: StreamsDescriptionCall, waiter: Waiter) {
+  const { groupId, memberId } = request;
+  const answer = (reply: Partial<Refusal>): void => context.answer(waiter, 'streamsDescription', reply);
+  const blank = blankFault({ MemberId: memberId, GroupId: groupId });
+  if (blank !== null) return answer(invalidRequest(blank));
+  const served = groupOfType<ServedStreams>(context, 'streams', groupId);
+  if (served === undefined) return answer(missingGroup(context, 'streams', groupId));
+  decide(context, served, {
+    run: () => {
+      const refused = keep(served, request);
+      if (refused === null) return () => answer({});
+      answer(refused);
+      return null;
+    },
+    refuse: (code) => answer({ errorCode: code }),
+  });
+}
+
+function keep(served: ServedStreams, request: StreamsDescriptionCall['request']): Refusal | null {
+  const { topologyEpoch, topologyDescription } = request;
+  const member = claimedMember(served, request.memberId, null);
+  if (isRefusal(member)) return member;
+  const { topology } = served.group;
+  if (topology?.epoch !== topologyEpoch) {
+    const current = topology?.epoch ?? -1;
+    return invalidRequest(
+      `Topology epoch ${topologyEpoch} does not match the group's current topology epoch ${current}.`,
+    );
+  }
+  const fault = descriptionFault(topologyDescription);
+  if (fault !== null) return invalidRequest(fault);
+  const writer = new Writer();
+  encodeStreamsGroupTopologyDescriptionUpdateRequest(writer, { topologyDescription }, 0);
+  if (writer.sizeBytes > streamsLimits.descriptionBytes) {
+    const reason = `The description has ${writer.sizeBytes} bytes, and may have ${streamsLimits.descriptionBytes} at most.`;
+    return refusal(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
+  }
+  served.record('topology', { ...topology, description: new Uint8Array(writer.toBytes()) });
+  return null;
+}
+
+function descriptionFault({ subtopologies, globalStores }: TopologyDescription): string | null {
+  const known: readonly number[] = Object.values(nodeType);
+  const unknown = subtopologies.flatMap(({ nodes }) => nodes).find((node) => !known.includes(node.nodeType));
+  if (unknown !== undefined) return `Unknown topology node type: ${unknown.nodeType}`;
+  const arePairs = globalStores.every(
+    ({ source, processor }) => source.nodeType === nodeType.source && processor.nodeType === nodeType.processor,
+  );
+  return arePairs ? null : 'Global store must be composed of a source and a processor node.';
+}

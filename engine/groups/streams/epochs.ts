@@ -1,0 +1,20 @@
+import type { Cause } from '../rebalances.ts';
+import type { GroupContext } from '../types.ts';
+import type { GroupEpoch } from './records.ts';
+import type { ServedStreams } from './served-streams.ts';
+
+/** Begins a new epoch of the group. */
+export function writeEpoch(
+  context: GroupContext,
+  served: ServedStreams,
+  cause: Cause,
+  changes: Partial<GroupEpoch> = {},
+): void {
+  const { id: groupId, head } = served.group;
+  const epoch = head.epoch + 1;
+  served.record('groupEpoch', { ...head, ...changes, epoch });
+  context.logger.info({ group: groupId, epoch, reason: cause.reason }, 'a streams group is rebalanced');
+  context.count('streamsRebalances', 1);
+  const atMs = context.now.wallMs;
+  context.rebalances.begin({ ...cause, atMs, groupId, protocol: 'consumer', epochOrGeneration: epoch });
+}

@@ -1,0 +1,150 @@
+import type { Waiter } from '../../base/topic-machine.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import type { StreamsHeartbeatCall, StreamsReplies } from '../../protocol/streams-calls.ts';
+import { nameOf, restartingEpoch } from '../consumer/member.ts';
+import { claimedMember } from '../consumer/membership.ts';
+import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { decide } from '../decisions.ts';
+import { groupOfType, missingGroup, serveGroup } from '../lookup.ts';
+import type { Cause } from '../rebalances.ts';
+import { replaceEmptyClassic } from '../replace-classic.ts';
+import type { GroupContext } from '../types.ts';
+import { answerOf } from './answer.ts';
+import { writeEpoch } from './epochs.ts';
+import { isSameMetadata, isSameToAssignors, type StreamsMember } from './member.ts';
+import { findMember, keepReport, withRequest } from './membership.ts';
+import { heartbeatFault, invalidRequest, ownedBy, ownedFault } from './request-checks.ts';
+import { ServedStreams } from './served-streams.ts';
+import { keepSession, removeMember } from './sessions.ts';
+import { assignmentConfigs, type StreamsSettings, settingsOf } from './settings.ts';
+import { stepForward } from './steps.ts';
+import { beginInitialDelay, updateTargets } from './targets.ts';
+import { isSameMap, noTasks } from './tasks.ts';
+import { TopicView } from './topic-view.ts';
+import { isSameTopology } from './topology.ts';
+
+type Reply = StreamsReplies['streamsHeartbeat'];
+
+/** StreamsGroupHeartbeat: a member joins, stays, exchanges tasks, or leaves. */
+export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCall, waiter: Waiter) {
+  const { groupId, memberEpoch } = call.request;
+  const answer = (reply: Reply): void => context.answer(waiter, 'streamsHeartbeat', reply);
+  const refuse = (refused: Partial<Refusal>): null => {
+    answer({ response: { ...refused, status: [] } });
+    return null;
+  };
+  const served =
+    heartbeatFault(call.request) ??
+    (memberEpoch < 0
+      ? (groupOfType<ServedStreams>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
+      : serveGroup(context, 'streams', groupId, memberEpoch === 0, () => new ServedStreams(groupId, context.usage)));
+  if (isRefusal(served)) return void refuse(served);
+  decide(context, served, {
+    run: () => {
+      if (memberEpoch < 0) return leave(context, served, call, answer, refuse);
+      const reply = replaceEmptyClassic(context, served) ?? beat(context, served, call);
+      return isRefusal(reply) ? refuse(reply) : () => answer(reply);
+    },
+    refuse: (code) => refuse({ errorCode: code }),
+  });
+}
+
+function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Refusal {
+  const { group } = served;
+  const { request } = call;
+  const settings = settingsOf(context, group.id);
+  const [isNew, wasEmpty] = [group.topology === null, group.members.size === 0];
+  const before = findMember(context, served, request, settings.maxSize);
+  if (isRefusal(before)) return before;
+  const memberCause = updateMember(served, before, call);
+  const view = updateView(context, served, call);
+  if (isRefusal(view)) return view;
+  keepReport(context, group, call);
+  updateEpoch(context, served, settings, view, memberCause);
+  if (wasEmpty) {
+    served.shutdownBy = null;
+    beginInitialDelay(context, served, settings.initialRebalanceDelayMs);
+  }
+  const delay = updateTargets(context, served, settings);
+  const member = stepForward(context, served, settings, group.members.get(before.id)!, ownedBy(request));
+  if (isRefusal(member)) return member;
+  keepSession(context, served, member.id, settings);
+  if (request.shutdownApplication) served.shutdownBy ??= member.id;
+  return answerOf(context, served, call, { before, member, settings, view, delay, isNew });
+}
+
+/** Records what the member says about itself. Returns the cause for a new epoch, if that is one. */
+function updateMember(served: ServedStreams, before: StreamsMember, call: StreamsHeartbeatCall): Cause | null {
+  const member = withRequest(before, call);
+  if (isSameMetadata(before, member)) return null;
+  const [name, isJoining] = [nameOf(member), !served.group.members.has(member.id)];
+  served.record('member', member, member.id);
+  if (isJoining) return { reason: `${name} joined`, joined: [name] };
+  // The point of a static member is that its restart moves nothing.
+  if (call.request.instanceId !== null && isSameToAssignors(before, member)) return null;
+  return { reason: `${name} changed its settings` };
+}
+
+/** The first member brings the topology. Later ones must have the same, or one of an older epoch. */
+function updateView(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): TopicView | Refusal {
+  const { group } = served;
+  const { topology } = call.request;
+  if (topology !== null) {
+    const told = { epoch: topology.epoch, subtopologies: topology.subtopologies, description: null };
+    if (group.topology === null) served.record('topology', told);
+    else if (told.epoch >= group.topology.epoch && !isSameTopology(told, group.topology))
+      return invalidRequest('Topology updates are not supported yet.');
+  }
+  if (group.topology === null) return refusal(errorCode.FENCED_MEMBER_EPOCH, 'The group has no topology. Join again.');
+  served.view = TopicView.of(group.topology, context.topics, served.view);
+  const { layout } = served.view;
+  if (layout.kind === 'invalid') return refusal(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
+  return (layout.kind === 'ready' ? ownedFault(ownedBy(call.request), layout) : null) ?? served.view;
+}
+
+function updateEpoch(
+  context: GroupContext,
+  served: ServedStreams,
+  settings: StreamsSettings,
+  { hash: metadataHash, layout }: TopicView,
+  memberCause: Cause | null,
+): void {
+  const { head, topology } = served.group;
+  const validatedTopologyEpoch = layout.kind === 'ready' ? topology!.epoch : -1;
+  const configs = assignmentConfigs(settings);
+  let cause = memberCause;
+  if (metadataHash !== head.metadataHash || validatedTopologyEpoch !== head.validatedTopologyEpoch)
+    cause ??= { reason: 'its topics have changed' };
+  if (!isSameMap(configs, head.configs)) cause ??= { reason: 'its configuration has changed' };
+  if (cause !== null) writeEpoch(context, served, cause, { metadataHash, validatedTopologyEpoch, configs });
+}
+
+/** A member leaves: for good, or, if it is static, for a restart. */
+function leave(
+  context: GroupContext,
+  served: ServedStreams,
+  { request }: StreamsHeartbeatCall,
+  answer: (reply: Reply) => void,
+  refuse: (refused: Refusal) => null,
+): (() => void) | null {
+  const { memberId, instanceId, memberEpoch } = request;
+  // A member that was removed a moment ago has met its fatal error all the same.
+  if (request.shutdownApplication) served.shutdownBy ??= memberId;
+  const member = claimedMember(served, memberId, instanceId);
+  if (isRefusal(member)) return refuse(member);
+  const reply = { response: { memberId, memberEpoch, status: [] } };
+  if (memberEpoch === restartingEpoch) {
+    // It keeps its tasks until its session ends. Their epoch 0 lets the next process commit for them in every epoch.
+    const since = new Map(
+      member.since.keys().flatMap((task) => (member.revoking.has(task) ? [] : [[task, 0] as const])),
+    );
+    served.record('current', { ...member, epoch: restartingEpoch, revoking: noTasks, since }, memberId);
+    return () => answer(reply);
+  }
+  const name = nameOf(member);
+  const ended = removeMember(context, served, memberId, { reason: `${name} left`, left: [name] });
+  return () => {
+    ended();
+    answer(reply);
+  };
+}

@@ -1,0 +1,20 @@
+import type { GroupKind } from '../group-kind.ts';
+import { describeStreamsGroups } from './describe.ts';
+import { updateDescription } from './descriptions.ts';
+import { streamsHeartbeat } from './heartbeat.ts';
+import { streamsCodecs } from './records.ts';
+import { ServedStreams } from './served-streams.ts';
+import { tasksAssigned } from './targets.ts';
+
+/** Streams groups (KIP-1071): the coordinator assigns the tasks of a Kafka Streams application. */
+export const streamsKind: GroupKind = {
+  type: 'streams',
+  codecs: streamsCodecs,
+  create: ({ usage }, groupId) => new ServedStreams(groupId, usage),
+  calls: {
+    streamsHeartbeat,
+    streamsDescribe: describeStreamsGroups,
+    streamsDescription: updateDescription,
+    tasksAssigned,
+  },
+};

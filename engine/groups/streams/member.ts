@@ -1,0 +1,112 @@
+import { isSameMap, noTasks, type Task, type Tasks } from './tasks.ts';
+
+/** The numbers are those of the records. */
+export const memberState = {
+  /** It has its whole target. */
+  stable: 1,
+  /** It must give tasks up before it gets the next epoch. */
+  unrevoked: 2,
+  /** It waits for tasks that other members still have. */
+  unreleased: 3,
+  /** A newer release wrote a state that is not known here. */
+  unknown: 127,
+} as const;
+
+export type MemberState = (typeof memberState)[keyof typeof memberState];
+
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** What a member says about itself. */
+export interface MemberMetadata {
+  readonly instanceId: string | null;
+  readonly rackId: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly rebalanceTimeoutMs: number;
+  readonly topologyEpoch: number;
+  /** A member is one thread. The threads of a process share its directory of state. */
+  readonly processId: string;
+  /** Where the process answers interactive queries. */
+  readonly endpoint: Endpoint | null;
+  readonly tags: ReadonlyMap<string, string>;
+}
+
+/** How far a member has come towards its target. */
+export interface MemberAssignment {
+  readonly epoch: number;
+  readonly previousEpoch: number;
+  readonly state: MemberState;
+  readonly assigned: Tasks;
+  readonly revoking: Tasks;
+  /** The epoch in which the member got each active task, assigned or revoking. */
+  readonly since: ReadonlyMap<Task, number>;
+}
+
+export interface StreamsMember extends MemberMetadata, MemberAssignment {
+  readonly id: string;
+}
+
+export const noAssignment: MemberAssignment = {
+  epoch: 0,
+  previousEpoch: 0,
+  state: memberState.stable,
+  assigned: noTasks,
+  revoking: noTasks,
+  since: new Map(),
+};
+
+const noMetadata: MemberMetadata = {
+  instanceId: null,
+  rackId: null,
+  clientId: '',
+  clientHost: '',
+  rebalanceTimeoutMs: -1,
+  topologyEpoch: -1,
+  processId: '',
+  endpoint: null,
+  tags: new Map(),
+};
+
+export const newMember = (id: string): StreamsMember => ({ id, ...noMetadata, ...noAssignment });
+
+export function isReconciled({ state, epoch }: MemberAssignment, targetEpoch: number): boolean {
+  return state === memberState.stable && epoch === targetEpoch;
+}
+
+export function isSameEndpoint(one: Endpoint | null, other: Endpoint | null): boolean {
+  return one?.host === other?.host && one?.port === other?.port;
+}
+
+/** Whether an assignor could not tell the two apart. */
+export function isSameToAssignors(one: MemberMetadata, other: MemberMetadata): boolean {
+  return (
+    one.topologyEpoch === other.topologyEpoch &&
+    one.rackId === other.rackId &&
+    one.processId === other.processId &&
+    isSameMap(one.tags, other.tags)
+  );
+}
+
+export function isSameMetadata(one: MemberMetadata, other: MemberMetadata): boolean {
+  return (
+    isSameToAssignors(one, other) &&
+    one.instanceId === other.instanceId &&
+    one.clientId === other.clientId &&
+    one.clientHost === other.clientHost &&
+    one.rebalanceTimeoutMs === other.rebalanceTimeoutMs &&
+    isSameEndpoint(one.endpoint, other.endpoint)
+  );
+}
+
+export function isSameAssignment(one: MemberAssignment, other: MemberAssignment): boolean {
+  return (
+    one.epoch === other.epoch &&
+    one.previousEpoch === other.previousEpoch &&
+    one.state === other.state &&
+    isSameMap(one.assigned, other.assigned) &&
+    isSameMap(one.revoking, other.revoking)
+  );
+}

@@ -1,0 +1,82 @@
+import { memberState, type StreamsMember } from './member.ts';
+import { eachTask, noTasks, type Role, roles, type Task, type TaskLists, type Tasks } from './tasks.ts';
+
+/** The tasks that members have, or have not given up yet. */
+export interface Holders {
+  isActive(task: Task): boolean;
+  isOnProcess(task: Task, role: Role, processId: string): boolean;
+}
+
+export interface Step {
+  readonly target: Tasks;
+  readonly targetEpoch: number;
+  /** The tasks that the member claims to have; null if its request leaves them out. */
+  readonly owned: TaskLists | null;
+  readonly holders: Holders;
+}
+
+/**
+ * Takes a member one step towards its target. It first gives tasks up, and then gets those that are free. Null: its
+ * state is not known, and it must join again.
+ */
+export function reconcile(member: StreamsMember, step: Step): StreamsMember | null {
+  switch (member.state) {
+    case memberState.stable:
+      return member.epoch === step.targetEpoch ? member : advance(member, member.epoch, step);
+    case memberState.unrevoked:
+      return mayHaveAny(step.owned, member.revoking) ? member : advance(member, member.epoch + 1, step);
+    case memberState.unreleased:
+      return advance(member, member.epoch, step);
+    case memberState.unknown:
+      return step.owned !== null && eachTask(step.owned).next().done ? advance(member, step.targetEpoch, step) : null;
+  }
+}
+
+function mayHaveAny(owned: TaskLists | null, tasks: Tasks): boolean {
+  return owned === null || eachTask(owned).some(([task, role]) => tasks.get(task) === role);
+}
+
+/** A task is active on one member of the group, and a process has it once, because it has one directory for it. */
+function isFree({ assigned, processId }: StreamsMember, task: Task, wanted: Role, holders: Holders): boolean {
+  if (wanted === 'active' && holders.isActive(task)) return false;
+  // An active task turns into a standby task in place, but not into a warm-up task.
+  const own = wanted === 'warmup' && assigned.get(task) === 'active' ? undefined : assigned.get(task);
+  return roles.every((role) => role === own || !holders.isOnProcess(task, role, processId));
+}
+
+/** `revokingEpoch`: the member's epoch if it must give tasks up. */
+function advance(member: StreamsMember, revokingEpoch: number, step: Step): StreamsMember {
+  const { target, targetEpoch, owned, holders } = step;
+  const gained = new Map<Task, Role>();
+  let isWaiting = false;
+  for (const [task, role] of target) {
+    if (member.assigned.get(task) === role) continue;
+    if (isFree(member, task, role, holders)) gained.set(task, role);
+    else isWaiting = true;
+  }
+  const kept = new Map<Task, Role>();
+  const revoking = new Map<Task, Role>();
+  for (const [task, role] of member.assigned) {
+    const wanted = target.get(task);
+    // A copy is kept up to date until its task becomes active here.
+    if (wanted === role || wanted === 'active') kept.set(task, role);
+    else {
+      if (gained.has(task)) kept.set(task, wanted!);
+      if (role === 'active' || !gained.has(task)) revoking.set(task, role);
+    }
+  }
+  const next =
+    revoking.size > 0 && mayHaveAny(owned, revoking)
+      ? { state: memberState.unrevoked, epoch: revokingEpoch, assigned: kept, revoking }
+      : {
+          state: isWaiting ? memberState.unreleased : memberState.stable,
+          epoch: targetEpoch,
+          assigned: new Map([...kept, ...gained]),
+          revoking: noTasks,
+        };
+  const since = new Map<Task, number>();
+  for (const [task, role] of [...next.assigned, ...next.revoking]) {
+    if (role === 'active') since.set(task, member.since.get(task) ?? targetEpoch);
+  }
+  return { ...member, ...next, previousEpoch: member.epoch, since };
+}

@@ -1,0 +1,76 @@
+/** How members end: they leave, send no heartbeat, or do not give tasks up in time. */
+import { groupLimits } from '../../base/limits.ts';
+import { nameOf, restartingEpoch } from '../consumer/member.ts';
+import { cancelTimers, decide } from '../decisions.ts';
+import { type Cause, secondsText } from '../rebalances.ts';
+import type { GroupContext } from '../types.ts';
+import { writeEpoch } from './epochs.ts';
+import { memberState, type StreamsMember } from './member.ts';
+import type { ServedStreams } from './served-streams.ts';
+import { type StreamsSettings, settingsOf } from './settings.ts';
+
+/** Restarts the session of a member, which is removed if it sends nothing until the session ends. */
+export function keepSession(context: GroupContext, served: ServedStreams, id: string, settings: StreamsSettings): void {
+  const timer = served.timer(id, 'session', () => {
+    const fault = `sent no heartbeat for ${secondsText(settingsOf(context, served.group.id).sessionTimeoutMs)}`;
+    fence(context, served, id, () => fault);
+  });
+  context.deadlines.set(timer, context.now.monotonicMs + settings.sessionTimeoutMs);
+}
+
+/** Before a restart a static member has given up all tasks. */
+const isRevoking = ({ state, epoch }: StreamsMember): boolean =>
+  state === memberState.unrevoked && epoch !== restartingEpoch;
+
+/**
+ * Gives a member its rebalance timeout to give tasks up. The timer is never cancelled, because the record of the
+ * member's next state may fail.
+ */
+export function awaitRevocation(context: GroupContext, served: ServedStreams, member: StreamsMember): void {
+  if (!isRevoking(member)) return;
+  const { id } = member;
+  const timer = served.timer(id, 'revocation', () =>
+    fence(context, served, id, (late) =>
+      isRevoking(late) && timer.index === -1
+        ? `did not give tasks up for ${secondsText(late.rebalanceTimeoutMs)}`
+        : null,
+    ),
+  );
+  context.deadlines.set(timer, context.now.monotonicMs + member.rebalanceTimeoutMs);
+}
+
+/** Removes a member if it still has a fault when the decision has its turn. */
+function fence(
+  context: GroupContext,
+  served: ServedStreams,
+  id: string,
+  faultOf: (member: StreamsMember) => string | null,
+): void {
+  decide(context, served, {
+    run: () => {
+      const member = served.group.members.get(id);
+      if (member === undefined) return () => forget(context, served, id);
+      const [name, fault] = [nameOf(member), faultOf(member)];
+      if (fault === null) return () => {};
+      return removeMember(context, served, id, { reason: `${name} ${fault}`, timedOut: [name] });
+    },
+    refuse: () => {
+      const timer = served.timer(id, 'removal', () => fence(context, served, id, faultOf));
+      context.deadlines.set(timer, context.now.monotonicMs + groupLimits.fenceRetryMs);
+    },
+  });
+}
+
+/** Writes the records that remove a member. Returns what to do when they are committed. */
+export function removeMember(context: GroupContext, served: ServedStreams, id: string, cause: Cause): () => void {
+  const { group } = served;
+  served.recordRemoval(id);
+  writeEpoch(context, served, cause);
+  // An empty group has no open epoch, so its next members do not wait for the assignment interval.
+  if (group.members.size === 0) served.record('targetEpoch', { epoch: group.head.epoch, atMs: 0 });
+  return () => forget(context, served, id);
+}
+
+function forget(context: GroupContext, served: ServedStreams, id: string): void {
+  if (!served.group.members.has(id)) cancelTimers(context, served, id);
+}

@@ -1,0 +1,66 @@
+import { errorCode } from '../../protocol/errors.ts';
+import { type Refusal, refusal } from '../consumer/refusal.ts';
+import type { GroupContext } from '../types.ts';
+import { writeEpoch } from './epochs.ts';
+import { isReconciled, isSameAssignment, type StreamsMember } from './member.ts';
+import { reconcile } from './reconcile.ts';
+import type { ServedStreams } from './served-streams.ts';
+import { awaitRevocation } from './sessions.ts';
+import type { StreamsSettings } from './settings.ts';
+import { isSameMap, subtopologyOf, type Task, type TaskLists } from './tasks.ts';
+import { Stage, type StageFacts } from './warm-up.ts';
+
+/** Takes a member one step towards its tasks in the group's stage. */
+export function stepForward(
+  context: GroupContext,
+  served: ServedStreams,
+  settings: StreamsSettings,
+  member: StreamsMember,
+  owned: TaskLists | null,
+): StreamsMember | Refusal {
+  const { group } = served;
+  const stage = currentStage(context, served, member, {
+    settings,
+    isLarge: (task) => mayHaveMore(context, served, task, settings.acceptableRecoveryLag),
+    nowMs: context.now.monotonicMs,
+  });
+  const target = stage.tasksOf(member.id);
+  const next = reconcile(member, { target, targetEpoch: group.targetEpoch.epoch, owned, holders: group });
+  if (next === null) {
+    const reason = 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.';
+    return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+  }
+  if (isSameAssignment(member, next)) return member;
+  served.record('current', next, member.id);
+  awaitRevocation(context, served, next);
+  return next;
+}
+
+/** Begins the next stage if it is due. It keeps the targets, and gives them a new epoch. */
+function currentStage(context: GroupContext, served: ServedStreams, member: StreamsMember, facts: StageFacts): Stage {
+  const { group } = served;
+  if (served.stage?.targetEpoch !== group.targetEpoch) served.stage = new Stage(group, facts, served.stage);
+  const { stage } = served;
+  if (group.needsTargets) return stage;
+  // The coordinator before may have found another stage for this epoch.
+  const isAstray =
+    isReconciled(member, group.targetEpoch.epoch) && !isSameMap(member.assigned, stage.tasksOf(member.id));
+  const reason = stage.endedBy(member, facts) ?? (isAstray ? 'its tasks are on their way to other members' : null);
+  if (reason === null) return stage;
+  writeEpoch(context, served, { reason });
+  served.record('targetEpoch', { ...group.targetEpoch, epoch: group.head.epoch });
+  served.stage = new Stage(group, facts, stage);
+  return served.stage;
+}
+
+/**
+ * Whether a task's changelogs may have more records than this. Running tasks do not report their size, but the group's
+ * offsets say how many records a task can have read at most.
+ */
+function mayHaveMore({ offsets }: GroupContext, { group, view }: ServedStreams, task: Task, records: bigint): boolean {
+  if (view?.layout.kind !== 'ready' || view.layout.tasks.get(subtopologyOf(task))?.isStateful !== true) return false;
+  let read = 0n;
+  for (const { topic, partitions } of view.partitionsOf([task]))
+    read += offsets.get(group.id, topic, partitions[0]!)?.offset ?? 0n;
+  return read > records;
+}

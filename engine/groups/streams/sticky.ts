@@ -1,0 +1,198 @@
+/**
+ * The assignor `sticky`. A task stays where it is, or goes where its state is, as far as every member gets its even
+ * share. The other tasks go to the processes with the least load. Equal loads are decided by the order of ids.
+ */
+import type { TaskRange } from './layout.ts';
+import { Lightest } from './lightest.ts';
+import { compareTexts, type Role, type Task, type Tasks, taskOf } from './tasks.ts';
+
+export interface TaskAssignment {
+  readonly members: readonly {
+    readonly id: string;
+    readonly processId: string;
+    readonly assigned: Tasks;
+    /** How much state of each task the member has, as a sum of changelog offsets. */
+    readonly offsets: ReadonlyMap<Task, bigint>;
+  }[];
+  readonly tasks: ReadonlyMap<string, TaskRange>;
+  readonly standbyReplicas: number;
+}
+
+/** By member. */
+export type TaskTargets = ReadonlyMap<string, Tasks>;
+
+class Process {
+  readonly threads: Thread[] = [];
+  readonly tasks = new Set<Task>();
+  /** Null after a task went to a certain thread. */
+  byLoad: Lightest<Thread> | null = null;
+
+  get load(): number {
+    return this.tasks.size / this.threads.length;
+  }
+}
+
+interface Thread {
+  readonly process: Process;
+  readonly tasks: Map<Task, Role>;
+  load: number;
+}
+
+/** How many tasks a member may keep. It shrinks when the members that have it leave less for the others. */
+class Share {
+  private tasks: number;
+  private members: number;
+
+  constructor(tasks: number, members: number) {
+    this.tasks = tasks;
+    this.members = members;
+  }
+
+  private get size(): number {
+    return this.members === 0 ? 0 : Math.ceil(this.tasks / this.members);
+  }
+
+  hasRoom(thread: Thread | undefined): thread is Thread {
+    return thread !== undefined && thread.load < this.size;
+  }
+
+  count({ load }: Thread): void {
+    if (load !== this.size) return;
+    this.tasks -= load;
+    this.members -= 1;
+  }
+}
+
+export function assignTasks(input: TaskAssignment): TaskTargets {
+  return input.members.length === 0 ? new Map() : new Placement(input).targets();
+}
+
+interface Placed {
+  readonly task: Task;
+  readonly partition: number;
+  readonly isStateful: boolean;
+}
+
+class Placement {
+  private readonly threads = new Map<string, Thread>();
+  private readonly processes: Process[];
+  private readonly owners = new Map<Task, Thread>();
+  /** The threads that have state of a task, the best first. */
+  private readonly copies = new Map<Task, Thread[]>();
+  /** In the order of subtopologies. */
+  private readonly tasks: Placed[] = [];
+  private readonly standbyReplicas: number;
+  private readonly activeShare: Share;
+  private readonly wholeShare: Share;
+
+  constructor({ members, tasks, standbyReplicas }: TaskAssignment) {
+    const processes = new Map([...new Set(members.map(({ processId }) => processId))].sort().map(newProcess));
+    const copies: { task: Task; thread: Thread; isKeptUp: boolean; offset: bigint }[] = [];
+    for (const { id, processId, assigned, offsets } of members.toSorted((a, b) => compareTexts(a.id, b.id))) {
+      const thread: Thread = { process: processes.get(processId)!, tasks: new Map(), load: 0 };
+      thread.process.threads.push(thread);
+      this.threads.set(id, thread);
+      for (const task of new Set([...assigned.keys(), ...offsets.keys()])) {
+        const role = assigned.get(task);
+        const isKeptUp = role === 'standby' || role === 'warmup';
+        if (role === 'active') this.owners.set(task, thread);
+        if (isKeptUp || offsets.has(task)) copies.push({ task, thread, isKeptUp, offset: offsets.get(task) ?? 0n });
+      }
+    }
+    copies.sort((one, other) => Number(other.isKeptUp) - Number(one.isKeptUp) || Number(other.offset - one.offset));
+    for (const [task, some] of Map.groupBy(copies, (copy) => copy.task)) {
+      const threads = some.map(({ thread }) => thread);
+      this.copies.set(task, threads);
+    }
+    for (const [id, { count, isStateful }] of [...tasks].sort(([one], [other]) => compareTexts(one, other))) {
+      for (let partition = 0; partition < count; partition++)
+        this.tasks.push({ task: taskOf(id, partition), partition, isStateful });
+    }
+    const standbys = standbyReplicas * this.tasks.filter(({ isStateful }) => isStateful).length;
+    this.processes = [...processes.values()];
+    this.standbyReplicas = standbyReplicas;
+    this.activeShare = new Share(this.tasks.length, members.length);
+    this.wholeShare = new Share(this.tasks.length + standbys, members.length);
+  }
+
+  targets(): TaskTargets {
+    // In this order a member keeps some tasks of every subtopology, and not all tasks of a few.
+    const across = this.tasks.toSorted((one, other) => one.partition - other.partition);
+    this.placeActive(across.map(({ task }) => task));
+    this.placeStandby(across.flatMap(({ task, isStateful }) => (isStateful ? [task] : [])).reverse());
+    return new Map(this.threads.entries().map(([id, { tasks }]) => [id, tasks]));
+  }
+
+  private placeActive(tasks: readonly Task[]): void {
+    const open = new Set(tasks);
+    for (const choose of [(task: Task) => this.owners.get(task), (task: Task) => this.bestCopy(task)]) {
+      for (const task of open) {
+        const thread = choose(task);
+        if (!this.activeShare.hasRoom(thread)) continue;
+        this.keep(thread, task, 'active');
+        open.delete(task);
+      }
+    }
+    const byLoad = new Lightest(this.processes);
+    for (const { task } of this.tasks) if (open.has(task)) this.spread(byLoad, task, 'active');
+  }
+
+  private placeStandby(tasks: readonly Task[]): void {
+    const open = new Map<Task, number>();
+    for (const task of tasks) {
+      let left = this.standbyReplicas;
+      for (; left > 0; left--) {
+        const owner = this.owners.get(task);
+        const thread = this.wholeShare.hasRoom(owner) && !owner.process.tasks.has(task) ? owner : this.bestCopy(task);
+        if (!this.wholeShare.hasRoom(thread)) break;
+        this.keep(thread, task, 'standby');
+      }
+      open.set(task, left);
+    }
+    const byLoad = new Lightest(this.processes);
+    for (const { task } of this.tasks.toReversed()) {
+      for (let left = open.get(task) ?? 0; left > 0 && this.spread(byLoad, task, 'standby'); ) left -= 1;
+    }
+  }
+
+  /** A worse copy is chosen only if both its process and its thread have less to do. */
+  private bestCopy(task: Task): Thread | undefined {
+    let best: Thread | undefined;
+    for (const thread of this.copies.get(task) ?? []) {
+      if (thread.process.tasks.has(task)) continue;
+      if (best === undefined || (thread.process.load < best.process.load && thread.load < best.load)) best = thread;
+    }
+    return best;
+  }
+
+  private keep(thread: Thread, task: Task, role: Role): void {
+    this.give(thread, task, role);
+    thread.process.byLoad = null;
+  }
+
+  /** Gives a task to the lightest process that does not have it. False: all have it. */
+  private spread(byLoad: Lightest<Process>, task: Task, role: Role): boolean {
+    const passed: Process[] = [];
+    let process = byLoad.take();
+    for (; process?.tasks.has(task) === true; process = byLoad.take()) passed.push(process);
+    if (process !== undefined) {
+      process.byLoad ??= new Lightest(process.threads);
+      const thread = process.byLoad.take()!;
+      this.give(thread, task, role);
+      process.byLoad.put(thread);
+      byLoad.put(process);
+    }
+    for (const other of passed.reverse()) byLoad.put(other);
+    return process !== undefined;
+  }
+
+  private give(thread: Thread, task: Task, role: Role): void {
+    thread.tasks.set(task, role);
+    thread.load += 1;
+    thread.process.tasks.add(task);
+    if (role === 'active') this.activeShare.count(thread);
+    this.wholeShare.count(thread);
+  }
+}
+
+const newProcess = (id: string) => [id, new Process()] as const;

@@ -1,0 +1,145 @@
+/**
+ * A task with much state does not move at once. It stays active where it is, while its next owner builds a copy as a
+ * warm-up task. So members reach their targets in stages. Each stage has an epoch of its own, and follows from the
+ * records and from what members report, so a new coordinator finds it again.
+ */
+import { restartingEpoch } from '../consumer/member.ts';
+import { streamsLimits } from './limits.ts';
+import type { StreamsMember } from './member.ts';
+import type { TargetEpoch } from './records.ts';
+import type { StreamsSettings } from './settings.ts';
+import type { StreamsGroup } from './streams-group.ts';
+import type { Role, Task, Tasks } from './tasks.ts';
+
+/** What a stage depends on besides the group. */
+export interface StageFacts {
+  readonly settings: Pick<StreamsSettings, 'warmupReplicas' | 'acceptableRecoveryLag' | 'taskOffsetIntervalMs'>;
+  /** Whether it takes long to build the task's state from nothing. */
+  isLarge(task: Task): boolean;
+  /** Monotonic. */
+  readonly nowMs: number;
+}
+
+interface Progress {
+  readonly processId: string;
+  /** Null until it is reported. */
+  leastLag: bigint | null;
+  /** When the lag last shrank. */
+  atMs: number;
+}
+
+interface Move {
+  readonly task: Task;
+  readonly from: StreamsMember;
+  readonly to: StreamsMember;
+}
+
+/** Clients report this for an offset that they do not know. */
+const unknownOffset = 2n ** 63n - 1n;
+
+export class Stage {
+  readonly targetEpoch: TargetEpoch;
+  private readonly group: StreamsGroup;
+  private readonly warmupReplicas: number;
+  /** The tasks of members for which the stage is not their target. */
+  private readonly tasks = new Map<string, Map<Task, Role>>();
+  /** Copies that are being built, also those that took too long. */
+  private readonly progress = new Map<Task, Progress>();
+
+  constructor(group: StreamsGroup, facts: StageFacts, last: Stage | null) {
+    this.group = group;
+    this.targetEpoch = group.targetEpoch;
+    this.warmupReplicas = facts.settings.warmupReplicas;
+    if (this.warmupReplicas === 0) return;
+    const processes = Map.groupBy(group.members.values(), ({ processId }) => processId);
+    const waiting = movesOf(group).filter(({ task, to }) => {
+      const known = last?.progress.get(task);
+      if (known?.processId === to.processId) this.progress.set(task, known);
+      const isWarm = processes.get(to.processId)!.some((thread) => this.isWarm(thread, task, facts));
+      return !isWarm && !this.isOverdue(task, facts) && facts.isLarge(task);
+    });
+    // Copies that have begun keep their places.
+    const hasBegun = ({ task, to }: Move): number => Number(group.isOnProcess(task, 'warmup', to.processId));
+    for (const [place, { task, from, to }] of waiting.sort((one, other) => hasBegun(other) - hasBegun(one)).entries()) {
+      for (const { id } of processes.get(from.processId)!) if (group.targetOf(id).has(task)) this.edit(id).delete(task);
+      this.edit(from.id).set(task, 'active');
+      this.edit(to.id).delete(task);
+      if (place < this.warmupReplicas) {
+        this.edit(to.id).set(task, 'warmup');
+        if (!this.progress.has(task))
+          this.progress.set(task, { processId: to.processId, leastLag: null, atMs: facts.nowMs });
+      } else {
+        this.progress.delete(task);
+        if (to.assigned.get(task) === 'standby') this.edit(to.id).set(task, 'standby');
+      }
+    }
+  }
+
+  tasksOf(memberId: string): Tasks {
+    return this.tasks.get(memberId) ?? this.group.targetOf(memberId);
+  }
+
+  /** Another process takes the place of a static member. */
+  rename(before: string, memberId: string): void {
+    const tasks = this.tasks.get(before);
+    this.tasks.delete(before);
+    if (tasks !== undefined) this.tasks.set(memberId, tasks);
+  }
+
+  /** Why the next stage is due, after what this member has just reported; null if it is not. */
+  endedBy(member: StreamsMember, facts: StageFacts): string | null {
+    if (this.tasks.size > 0 && this.warmupReplicas !== facts.settings.warmupReplicas)
+      return 'its number of warm-up tasks has changed';
+    for (const [task, role] of this.tasks.get(member.id) ?? []) {
+      if (role !== 'warmup') continue;
+      if (this.isWarm(member, task, facts)) return `task ${task} has warmed up`;
+      const [progress, lag] = [this.progress.get(task)!, this.lagOf(member, task)];
+      if (lag !== null && (progress.leastLag === null || lag < progress.leastLag)) {
+        progress.leastLag = lag;
+        progress.atMs = facts.nowMs;
+      }
+      if (this.isOverdue(task, facts) || !this.group.reportOf(member.id).canWarmUp)
+        return `task ${task} does not warm up`;
+    }
+    return null;
+  }
+
+  private edit(memberId: string): Map<Task, Role> {
+    if (!this.tasks.has(memberId)) this.tasks.set(memberId, new Map(this.group.targetOf(memberId)));
+    return this.tasks.get(memberId)!;
+  }
+
+  /** Null if the member has no copy of the task, or does not know its lag. */
+  private lagOf({ id, assigned }: StreamsMember, task: Task): bigint | null {
+    const { offsets, endOffsets } = this.group.reportOf(id);
+    const [offset = unknownOffset, end = unknownOffset] = [offsets.get(task), endOffsets.get(task)];
+    return !assigned.has(task) || offset === unknownOffset || end === unknownOffset ? null : end - offset;
+  }
+
+  private isWarm(member: StreamsMember, task: Task, { settings }: StageFacts): boolean {
+    const lag = this.lagOf(member, task);
+    return lag !== null && lag <= settings.acceptableRecoveryLag;
+  }
+
+  private isOverdue(task: Task, { settings, nowMs }: StageFacts): boolean {
+    const patienceMs = Math.max(streamsLimits.warmUpPatienceMs, 3 * settings.taskOffsetIntervalMs);
+    return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= patienceMs;
+  }
+}
+
+/** Tasks that run on one process and have their target on another, which could build a copy first. */
+function movesOf(group: StreamsGroup): Move[] {
+  const owners = new Map<Task, StreamsMember>();
+  for (const member of group.members.values()) {
+    if (member.epoch === restartingEpoch) continue;
+    for (const [task, role] of member.assigned) if (role === 'active') owners.set(task, member);
+  }
+  const moves: Move[] = [];
+  for (const to of group.members.values()) {
+    for (const [task, role] of group.reportOf(to.id).canWarmUp ? group.targetOf(to.id) : []) {
+      const from = role === 'active' ? owners.get(task) : undefined;
+      if (from !== undefined && from.processId !== to.processId) moves.push({ task, from, to });
+    }
+  }
+  return moves;
+}

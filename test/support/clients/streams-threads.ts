@@ -1,0 +1,58 @@
+/** Threads of Kafka Streams as a coordinator sees them, and topologies for them. */
+import { eachTask, listsOf, noTasks, type Tasks } from '#engine/groups/streams/tasks.ts';
+import type {
+  StreamsGroupHeartbeatRequest,
+  Subtopology,
+  Topology,
+} from '#engine/protocol/generated/streams-group-heartbeat-request.js';
+import type { StreamsGroupHeartbeatResponse } from '#engine/protocol/generated/streams-group-heartbeat-response.js';
+import type { Init } from '#engine/protocol/types.ts';
+
+export type Beat = Init<StreamsGroupHeartbeatRequest>;
+
+/** A subtopology that reads topics, and has a store if a changelog is named. */
+export function reading(subtopologyId: string, sourceTopics: string[], changelog?: string): Init<Subtopology> {
+  return { subtopologyId, sourceTopics, stateChangelogTopics: changelog === undefined ? [] : [{ name: changelog }] };
+}
+
+export class StreamsThread {
+  readonly identity: Beat & { readonly memberId: string };
+  /** What it says only when it joins. */
+  readonly settings: Beat & { readonly topology: Init<Topology> };
+  epoch = 0;
+  /** What it was last told to have. */
+  told: Tasks = noTasks;
+  /** What it has. */
+  tasks: Tasks = noTasks;
+  endpointEpoch = -1;
+
+  constructor(identity: StreamsThread['identity'], settings: StreamsThread['settings']) {
+    this.identity = identity;
+    this.settings = settings;
+  }
+
+  /** Gives tasks up and takes others, as it was told. */
+  follow(): void {
+    this.tasks = this.told;
+  }
+
+  heartbeat(): Beat {
+    const joining = this.epoch === 0 ? { rebalanceTimeoutMs: 600_000, ...this.settings } : {};
+    const epochs = { memberEpoch: this.epoch, endpointInformationEpoch: this.endpointEpoch };
+    return { ...this.identity, ...epochs, ...joining, ...listsOf(this.tasks) };
+  }
+
+  /** Takes an answer without an error. */
+  hear({ memberEpoch = 0, endpointInformationEpoch = 0, ...answer }: Init<StreamsGroupHeartbeatResponse>): void {
+    this.epoch = memberEpoch;
+    this.endpointEpoch = endpointInformationEpoch;
+    if (answer.activeTasks) this.told = new Map(eachTask(answer as Parameters<typeof eachTask>[0]));
+  }
+
+  /** It was fenced, and joins again without tasks. */
+  loseAll(): void {
+    this.epoch = 0;
+    this.told = noTasks;
+    this.tasks = noTasks;
+  }
+}

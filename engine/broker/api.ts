@@ -14,8 +14,6 @@ export interface Api<Services> {
   readonly key: number;
   /** `atController`: the broker forwards the request, and the controller checks it. */
   readonly authorise: Authorisation | 'atController';
-  /** The feature that the API belongs to, if Millrace does not have it: every request is answered that way. */
-  readonly absent?: string;
   /** Called once for each listener thread. */
   readonly handler: HandlerFactory<Services>;
 }

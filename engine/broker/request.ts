@@ -58,6 +58,8 @@ export interface Peer {
   asking?: Asking | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
+  /** Ends the share sessions that the connection has opened; called when it is gone. */
+  endSessions?: () => void;
 }
 
 /** One request after its header was read. */
@@ -70,6 +72,8 @@ export class Request {
   readonly clientId: string | null;
   /** Position of the first byte of the body in `exchange.bytes`. */
   readonly bodyStart: number;
+  /** Called when the kernel has the last part of an encoded answer, or that has failed. */
+  whenSent: ((hasFailed?: boolean) => void) | undefined = undefined;
 
   constructor(
     exchange: ExchangePort,
@@ -141,7 +145,8 @@ export class Request {
     encode(writer);
     const segments = writer.segments();
     this.writeReplyHeader(segments[0]!, writer.sizeBytes - headerBytes);
-    this.exchange.answer(segments);
+    const { whenSent } = this;
+    this.exchange.answer(segments, whenSent && [...new Array(segments.length - 1), whenSent]);
   }
 
   /** Answers with segments, the first of which begins with room for the header. */

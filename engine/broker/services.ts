@@ -25,6 +25,7 @@ import type { PartitionQuestion } from './partition-questions.ts';
 import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
+import type { ShareServices } from './share/share-services.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
 import type { Watch } from './watch.ts';
 
@@ -42,6 +43,7 @@ export interface BrokerServices {
   readonly produce: ProducePort;
   readonly fetch: FetchPort;
   readonly fetchSessions: FetchSessionCache;
+  readonly shares: ShareServices;
   readonly longAnswers: LongAnswers;
   readonly lostClients?: LostClients;
   readonly watch?: Watch;

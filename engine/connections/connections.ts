@@ -292,6 +292,7 @@ export class Connections implements RequestHandler {
     const { onClose } = served.peer;
     served.peer.onClose = undefined;
     onClose?.();
+    served.peer.endSessions?.();
     this.options.requestTurn();
   }
 

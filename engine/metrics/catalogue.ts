@@ -57,6 +57,13 @@ kafka_server_kafkaserver_linux_disk_syscw | gauge | | System calls that write.
 kafka_server_broker_metadata_metrics_last_applied_record_offset | gauge | | Offset of the newest metadata record that all shards have applied.
 kafka_server_delayedoperationpurgatory_purgatorysize | gauge | delayedOperation | Requests that wait for something to happen.
 kafka_server_fetchsessioncache_numincrementalfetchsessions | gauge | | Fetch sessions that are kept.
+kafka_server_sharegroupmetrics_recordacknowledgements_total | counter | ackType | Records that members of share groups have acknowledged.
+kafka_server_sharesessioncache_sharesessionscount | gauge | | Open share sessions.
+kafka_server_sharesessioncache_sharepartitionscount | gauge | | Partitions in all share sessions.
+kafka_server_sharesessioncache_sharesessionevictions_total | counter | | Share sessions that ended with their connections.
+millrace_share_lock_timeouts_total | counter | | Records of share groups whose locks ran out.
+millrace_share_dead_letters_total | counter | | Dead letters that were written for share groups.
+millrace_share_dead_letter_failures_total | counter | | Writes of such dead letters that failed, and are repeated.
 kafka_server_socket_server_metrics_connection_count | gauge | listener, networkProcessor | Open connections, by listener and thread.
 kafka_server_socket_server_metrics_connection_creation_total | counter | listener, networkProcessor | Connections accepted.
 kafka_server_socket_server_metrics_connection_close_total | counter | listener, networkProcessor | Connections closed.

@@ -34,6 +34,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
   const waitingFetches = sumGauge(source, 'fetchCalls');
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
+  out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');
   out.single('kafka_server_fetchsessioncache_numincrementalfetchsessions', sumGauge(source, 'fetchSessions'));
   collectReplication(out, source);
   const loop = source.recent.since(sumKey.loop, sums.get(sumKey.loop)!);

@@ -3,6 +3,7 @@ import { collectLag } from './collect-lag.ts';
 import { collectLogs, collectNode, collectProcess, collectTelemetry } from './collect-node.ts';
 import { collectPartitions } from './collect-partitions.ts';
 import { collectCleaner, collectShards } from './collect-shards.ts';
+import { collectShares } from './collect-shares.ts';
 import { collectRequests, collectTopics } from './collect-traffic.ts';
 import { Exposition, type MetricFamily } from './exposition.ts';
 import type { MetricsMoment, MetricsSource, ProcessFacts } from './metrics-source.ts';
@@ -24,6 +25,7 @@ export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment
   collectNode(out, source, sums, moment);
   collectLogs(out, source, sums);
   collectShards(out, source, sums);
+  collectShares(out, source);
   collectProcess(out, facts);
   collectTelemetry(out, source);
   return [...out.families, ...(source.clients?.families(moment.sharedMs) ?? [])];

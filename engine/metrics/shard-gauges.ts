@@ -10,6 +10,9 @@ type OwnGauges = Pick<
   | 'waiting'
   | 'fetchCalls'
   | 'fetchSessions'
+  | 'shareSessions'
+  | 'shareSessionPartitions'
+  | 'shareFetches'
   | 'heapBytes'
   | 'replicaMaxLag'
   | GroupGauge

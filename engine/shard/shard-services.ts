@@ -8,6 +8,7 @@ import { LostClients } from '../broker/lost-clients.ts';
 import { ProducerIds } from '../broker/producer-ids.ts';
 import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
+import type { ShareServices } from '../broker/share/share-services.ts';
 import type { MarkerQuestion, TransactionAnswer } from '../broker/transaction-questions.ts';
 import type { Watch } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
@@ -39,6 +40,7 @@ export interface ServiceParts {
   readonly produce: ProduceRouter;
   readonly fetch: FetchRouter;
   readonly fetchSessions: FetchSessionCache;
+  readonly shares: ShareServices;
   readonly metrics: Metrics;
   readonly questions: Questions;
   readonly forwarder: Forwarder;
@@ -75,6 +77,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     produce: parts.produce,
     fetch: parts.fetch,
     fetchSessions: parts.fetchSessions,
+    shares: parts.shares,
     longAnswers: new LongAnswers(environment.clock),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,

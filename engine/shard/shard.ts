@@ -17,6 +17,7 @@ import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
+import type { ShareQuestion } from '../protocol/share-calls.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Arena } from '../ring/arena.ts';
@@ -51,6 +52,7 @@ import { HeapBudget, ShardIngress } from './shard-ingress.ts';
 import { shardServices } from './shard-services.ts';
 import type { LoopTimes, ShardEnvironment, ShardStart } from './shard-start.ts';
 import { countStats, type ShardStats } from './shard-stats.ts';
+import { ShardShares } from './share/shard-shares.ts';
 import type { ShareStateQuestion } from './share-state/local-coordinators.ts';
 import { ShardShareState } from './share-state/shard-share-state.ts';
 import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
@@ -58,7 +60,13 @@ import { ShardTransactions } from './transactions/shard-transactions.ts';
 import { ShardWatch, type WatchQuestion } from './watch/shard-watch.ts';
 
 /** What other threads ask this one. */
-type Question = PartitionQuestion | GroupQuestion | TransactionQuestion | MarkerQuestion | ShareStateQuestion;
+type Question =
+  | PartitionQuestion
+  | GroupQuestion
+  | TransactionQuestion
+  | MarkerQuestion
+  | ShareStateQuestion
+  | ShareQuestion;
 
 /** One shard: connections, partitions, and its end of the rings, in the rhythm of its turns. */
 export class Shard {
@@ -86,6 +94,7 @@ export class Shard {
   readonly shareState: ShardShareState;
   readonly watch: ShardWatch;
   readonly questions: Questions;
+  readonly shares: ShardShares;
   private readonly forwarder: Forwarder;
   private readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly resourceConfigs = new ResourceConfigTable();
@@ -154,6 +163,7 @@ export class Shard {
     this.questions = new Questions(this.mesh, (question, answer) => this.answer(question as Question, answer));
     this.forwarder = new Forwarder(this.mesh, start.shards);
     this.watch = new ShardWatch(this, start, environment, () => this.cluster);
+    this.shares = this.createShares();
     this.connections = this.createConnections(ingress, requestTurn);
     const sleeper = new Sleeper(memory.mesh.doorbells, memory.mesh.self, requestTurn);
     this.turn = new Turn(
@@ -219,6 +229,7 @@ export class Shard {
       replicaMaxLag: this.replication.fetchers?.maxLag() ?? 0,
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
+      ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();
     if (loop === undefined) return;
@@ -247,6 +258,7 @@ export class Shard {
     this.replication.tick(this.replicas, this.slices);
     this.replicas.moves.tick();
     this.transactions.tick();
+    this.shares.tick();
     this.turn.request();
   }
 
@@ -268,6 +280,7 @@ export class Shard {
     this.connections.closeAll();
     this.groups.close();
     this.transactions.close();
+    this.shares.close();
     this.shareState.close();
     this.watch.close();
     this.replication.fetchers?.close();
@@ -330,6 +343,7 @@ export class Shard {
         logger,
         clientLog,
         jobs,
+        deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
         settingsOf: (row) => this.config.topicSettings(row),
         needsSubmit: (submittable) => {
           this.dirty.push(submittable);
@@ -361,6 +375,13 @@ export class Shard {
       count: (event, times) => this.metrics.add(event, times),
       shareState: () => this.shareState.client,
     });
+  }
+
+  private createShares(): ShardShares {
+    const { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder } = this;
+    const parts = { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder };
+    const { logIn } = this.replication;
+    return new ShardShares({ ...parts, states: this.shareState.client, logIn, cluster: () => this.cluster });
   }
 
   private createShareState(): ShardShareState {
@@ -431,6 +452,7 @@ export class Shard {
       calls: this.transactions.calls,
       shareState: this.shareState.client,
       watch: this.watch,
+      shares: this.shares.services,
       credentials,
       cluster: () => this.cluster,
       directoryIds: () => this.replicas.choice.ids,
@@ -482,6 +504,7 @@ export class Shard {
   private answer(question: Question | WatchQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
     if (question.kind === 'watch') return this.watch.answer(question, answer);
     if (question.kind === 'groups') return this.groups.ask(question, answer);
+    if (question.kind === 'share') return this.shares.answer(question, answer);
     if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);
     if (question.kind === 'transactions' || question.kind === 'markers') {
       return this.transactions.answer(question, answer);

@@ -20,13 +20,9 @@ const introduction = [
   "*Needs* lists what Apache Kafka's access control lists must allow a client: an operation on each resource that the",
   'request names. Without `authorizer.class.name` every client may send every request.',
   '',
-  'Where *absent* names a feature, Millrace does not have it yet. The API is named all the same, since tools guess the',
-  'version of a broker from these names, and it answers what Apache Kafka answers when the feature is off: an empty list',
-  'or an error that no client tries again.',
-  '',
 ];
 
-type Row = Pick<Api<never>, 'key' | 'authorise' | 'absent'>;
+type Row = Pick<Api<never>, 'key' | 'authorise'>;
 
 /** A sentence for each API whose requests would be answered without the check of a permission that they need. */
 export function apisWithoutCheck(): string[] {
@@ -70,19 +66,12 @@ function section(
 ): string[] {
   const rows = table
     .toSorted((a, b) => a.key - b.key)
-    .map(({ key, authorise, absent = '' }) => {
+    .map(({ key, authorise }) => {
       const api = apiRow(key)!;
       const [from, to] = [api[lowest], api[highest]];
-      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${needsOf(authorise)} | ${absent} |`;
+      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${needsOf(authorise)} |`;
     });
-  return [
-    `## ${title}`,
-    '',
-    '| key | API | versions | needs | absent |',
-    '| ---: | --- | --- | --- | --- |',
-    ...rows,
-    '',
-  ];
+  return [`## ${title}`, '', '| key | API | versions | needs |', '| ---: | --- | --- | --- |', ...rows, ''];
 }
 
 function needsOf(authorise: Row['authorise']): string {

@@ -88,10 +88,11 @@ import { handleGetTelemetrySubscriptions } from './71-get-telemetry-subscription
 import { handlePushTelemetry } from './72-push-telemetry.ts';
 import { handleListConfigResources } from './74-list-config-resources.ts';
 import { handleDescribeTopicPartitions } from './75-describe-topic-partitions.ts';
+import { handleShareFetch } from './78-share-fetch.ts';
+import { handleShareAcknowledge } from './79-share-acknowledge.ts';
 import { handleStreamsGroupHeartbeat } from './88-streams-group-heartbeat.ts';
 import { handleStreamsGroupDescribe } from './89-streams-group-describe.ts';
 import { handleStreamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts';
-import { absentBrokerApis } from './absent-features.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
 import { shareGroupApis } from './share-group-rows.ts';
@@ -131,6 +132,16 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
       needs('ClusterAction', 'Cluster', 'from a follower'),
     ),
     handler: fetchHandler,
+  },
+  {
+    key: apiKey.ShareFetch,
+    authorise: inHandler(readGroup, needs('Read', 'Topic')),
+    handler: decoded(handleShareFetch),
+  },
+  {
+    key: apiKey.ShareAcknowledge,
+    authorise: inHandler(readGroup, needs('Read', 'Topic')),
+    handler: decoded(handleShareAcknowledge),
   },
   {
     key: apiKey.ListOffsets,
@@ -359,7 +370,6 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   { key: apiKey.AddRaftVoter, authorise: 'atController', handler: toController },
   { key: apiKey.RemoveRaftVoter, authorise: 'atController', handler: toController },
   ...shareGroupApis,
-  ...absentBrokerApis,
 ];
 
 /** Served and named only with `millrace.metrics.clients.enable`, as Apache Kafka names them only with a plug-in. */

@@ -116,22 +116,22 @@ const pauses: Validator = (name, value) => {
 const offsetReset: Validator = (name, value) => {
   const text = String(value);
   if (text === 'earliest' || text === 'latest') return null;
-  if (text.startsWith('by_duration:') && isForwardDuration(text.slice('by_duration:'.length))) return null;
+  if (text.startsWith('by_duration:') && durationSeconds(text.slice('by_duration:'.length)) >= 0) return null;
   const inner = `Invalid value \`${text}\` for configuration ${name}. The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.`;
   return invalidValue(name, text, inner);
 };
 
-/** A duration as java.time reads it (days, hours, minutes, seconds), that does not point to the future. */
-function isForwardDuration(text: string): boolean {
+/** A duration as java.time reads it (days, hours, minutes, seconds), in seconds; NaN if the text is none. */
+export function durationSeconds(text: string): number {
   const number = '([+-]?[0-9]{1,18})';
   const pattern = `^([+-]?)P(?:${number}D)?(?:(T)(?:${number}H)?(?:${number}M)?(?:([+-]?[0-9]{1,18})(?:[.,]([0-9]{0,9}))?S)?)?$`;
   const match = new RegExp(pattern, 'i').exec(text);
-  if (match === null) return false;
+  if (match === null) return Number.NaN;
   const [, sign, days, time, hours, minutes, seconds, fraction] = match;
-  if (days === undefined && hours === undefined && minutes === undefined && seconds === undefined) return false;
-  if (time !== undefined && hours === undefined && minutes === undefined && seconds === undefined) return false;
+  if (days === undefined && hours === undefined && minutes === undefined && seconds === undefined) return Number.NaN;
+  if (time !== undefined && hours === undefined && minutes === undefined && seconds === undefined) return Number.NaN;
   const whole = Number(days ?? 0) * 86_400 + Number(hours ?? 0) * 3_600 + Number(minutes ?? 0) * 60;
   const part = Number(`0.${fraction ?? '0'}0`) * ((seconds ?? '').startsWith('-') ? -1 : 1);
   const total = whole + Number(seconds ?? 0) + part;
-  return (sign === '-' ? -total : total) >= 0;
+  return sign === '-' ? -total : total;
 }

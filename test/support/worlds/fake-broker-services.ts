@@ -1,6 +1,7 @@
 /** A shard's handlers without a shard: real shared tables and configuration, and the rest as the test wants it. */
 
 import { randomBytes } from 'node:crypto';
+import { ShareSessions } from '#engine/broker/share/share-sessions.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
@@ -313,6 +314,7 @@ export class FakeBroker {
         },
       },
       fetchSessions: new FetchSessionCache(sessionLimits, new SeededRandom(1), 0, shards),
+      shares: { sessions: new ShareSessions(), ask: () => {}, countEviction: () => {}, lockMsOf: () => 30_000 },
       longAnswers: new LongAnswers(clock),
       metrics: uncounted,
       cluster: () => this.cluster,

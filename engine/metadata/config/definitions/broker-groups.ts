@@ -1,7 +1,7 @@
 /** Groups, their offsets and share state. The columns are explained in ../definition-table.ts. */
 export const brokerGroupsTable = `
-errors.deadletterqueue.auto.create.topics.enable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether a missing dead-letter topic of a share group is made on first use.
-errors.deadletterqueue.topic.name.prefix | STRING | dlq. | | medium | cluster-wide, no effect | What the names of dead-letter topics of share groups must begin with; empty allows any name.
+errors.deadletterqueue.auto.create.topics.enable | BOOLEAN | false | | medium | cluster-wide | Whether a missing dead-letter topic of a share group is made on first use.
+errors.deadletterqueue.topic.name.prefix | STRING | dlq. | | medium | cluster-wide | What the names of dead-letter topics of share groups must begin with; empty allows any name.
 group.consumer.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of a consumer group's assignment.
 group.consumer.assignors | LIST | uniform,range | non-empty list | medium | read-only | The server-side assignors by name, uniform and range among them. The first is what a group gets that asks for none.
 group.consumer.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Heartbeat interval that members of a consumer group are told.
@@ -25,24 +25,24 @@ group.max.size | INT | 2147483647 | [1,...] | medium | read-only | How many memb
 group.min.session.timeout.ms | INT | 6000 | | medium | read-only | Smallest session timeout that a classic member may ask for.
 group.share.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of a share group's assignment.
 group.share.assignors | LIST | simple | non-empty list | medium | read-only, no effect | The assignor of share groups.
-group.share.delivery.count.limit | INT | 5 | [2,...,10] | medium | read-only, no effect | How often a record may be handed to members of a share group before it is given up.
+group.share.delivery.count.limit | INT | 5 | [2,...,10] | medium | read-only | How often a record may be handed to members of a share group before it is given up.
 group.share.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Heartbeat interval that members of a share group are told.
 group.share.max.assignment.interval.ms | INT | 15000 | [0,...] | medium | read-only | Largest assignment interval that a share group may be configured with.
-group.share.max.delivery.count.limit | INT | 10 | [5,...,25] | medium | read-only, no effect | Largest delivery count limit that a share group may be configured with.
+group.share.max.delivery.count.limit | INT | 10 | [5,...,25] | medium | read-only | Largest delivery count limit that a share group may be configured with.
 group.share.max.heartbeat.interval.ms | INT | 15000 | [1,...] | medium | read-only | Largest heartbeat interval that a share group may be configured with.
-group.share.max.partition.max.record.locks | INT | 4000 | [2000,...,10000] | medium | read-only, no effect | Largest number of locked records a partition that a share group may be configured with.
-group.share.max.record.lock.duration.ms | INT | 60000 | [30000,...,3600000] | medium | read-only, no effect | Longest record lock that a share group may be configured with.
+group.share.max.partition.max.record.locks | INT | 4000 | [2000,...,10000] | medium | read-only | Largest number of locked records a partition that a share group may be configured with.
+group.share.max.record.lock.duration.ms | INT | 60000 | [30000,...,3600000] | medium | read-only | Longest record lock that a share group may be configured with.
 group.share.max.session.timeout.ms | INT | 60000 | [1,...] | medium | read-only | Largest session timeout that a share group may be configured with.
-group.share.max.share.sessions | INT | 2000 | [1,...] | medium | read-only, no effect | How many share sessions this broker keeps.
+group.share.max.share.sessions | INT | 2000 | [1,...] | medium | read-only | How many share sessions this broker keeps.
 group.share.max.size | INT | 200 | [1,...,1000] | medium | read-only | How many members a share group may have.
 group.share.min.assignment.interval.ms | INT | 0 | [0,...] | medium | read-only | Smallest assignment interval that a share group may be configured with.
-group.share.min.delivery.count.limit | INT | 2 | [2,...,5] | medium | read-only, no effect | Smallest delivery count limit that a share group may be configured with.
+group.share.min.delivery.count.limit | INT | 2 | [2,...,5] | medium | read-only | Smallest delivery count limit that a share group may be configured with.
 group.share.min.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | read-only | Smallest heartbeat interval that a share group may be configured with.
-group.share.min.partition.max.record.locks | INT | 100 | [100,...,2000] | medium | read-only, no effect | Smallest number of locked records a partition that a share group may be configured with.
-group.share.min.record.lock.duration.ms | INT | 15000 | [1000,...,30000] | medium | read-only, no effect | Shortest record lock that a share group may be configured with.
+group.share.min.partition.max.record.locks | INT | 100 | [100,...,2000] | medium | read-only | Smallest number of locked records a partition that a share group may be configured with.
+group.share.min.record.lock.duration.ms | INT | 15000 | [1000,...,30000] | medium | read-only | Shortest record lock that a share group may be configured with.
 group.share.min.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | Smallest session timeout that a share group may be configured with.
-group.share.partition.max.record.locks | INT | 2000 | [100,...,10000] | medium | read-only, no effect | How many records of one partition a share group may hold unacknowledged.
-group.share.record.lock.duration.ms | INT | 30000 | [1000,...,3600000] | medium | read-only, no effect | How long a record handed to a member of a share group is kept from the others.
+group.share.partition.max.record.locks | INT | 2000 | [100,...,10000] | medium | read-only | How many records of one partition a share group may hold unacknowledged.
+group.share.record.lock.duration.ms | INT | 30000 | [1000,...,3600000] | medium | read-only | How long a record handed to a member of a share group is kept from the others.
 group.share.session.timeout.ms | INT | 45000 | [1,...] | medium | read-only | A member of a share group that sent no heartbeat for this long is put out of the group.
 group.streams.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Least time between two computations of a streams group's assignment.
 group.streams.assignors | LIST | sticky | non-empty list | medium | read-only, no effect | The assignors of streams groups; a group that names none gets the first.

@@ -18,7 +18,7 @@ compression.lz4.level | INT | 9 | [1,...,17] | medium | cluster-wide | Level use
 compression.type | STRING | producer | [uncompressed, zstd, lz4, snappy, gzip, producer] | medium | cluster-wide | Form in which batches are stored: producer keeps what the producer sent, uncompressed inflates it, and a codec's name compresses again where the batch came in another form.
 compression.zstd.level | INT | 3 | [-131072,...,22] | medium | cluster-wide | Level used where compression.type is zstd; negative levels are faster.
 delete.retention.ms | LONG | 86400000 | [0,...] | medium | cluster-wide | How long a tombstone is kept in a compacted log after it became part of the cleaned section.
-errors.deadletterqueue.group.enable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether share groups may use the topic as their dead-letter topic.
+errors.deadletterqueue.group.enable | BOOLEAN | false | | medium | cluster-wide | Whether share groups may use the topic as their dead-letter topic.
 file.delete.delay.ms | LONG | 60000 | [0,...] | medium | cluster-wide | How long the files of a deleted segment stay on disk under another name.
 flush.messages | LONG | 9223372036854775807 | [1,...] | medium | cluster-wide | After how many records the partition is flushed to disk. Replication is the better safeguard; 1 flushes each batch.
 flush.ms | LONG | 9223372036854775807 | [0,...] | medium | cluster-wide | How long a record may stay unflushed.

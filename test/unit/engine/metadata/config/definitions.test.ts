@@ -6,6 +6,7 @@ import {
   clientMetricsKeys,
   groupKeys,
   schemaCheckKeys,
+  shareRetryKeys,
   topicKeys,
 } from '../../../../../engine/metadata/config/definitions.ts';
 import { topicSynonyms } from '../../../../../engine/metadata/config/synonyms.ts';
@@ -28,7 +29,7 @@ const apache = readGolden(goldenFiles.offline).filter((line) => !Array.isArray(l
 const sets: readonly [string, ConfigKeys][] = [
   ['broker', brokerKeys],
   ['topic', new Map([...topicKeys].filter(([name]) => !schemaCheckKeys.has(name)))],
-  ['group', groupKeys],
+  ['group', new Map([...groupKeys].filter(([name]) => !shareRetryKeys.has(name)))],
   ['client-metrics', clientMetricsKeys],
 ];
 

@@ -1,0 +1,231 @@
+import { errorCode } from '../../protocol/errors.ts';
+import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
+import type { PartitionData, ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
+import { type Delivery, type FetchTerms, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import { emptyBytes, type Init } from '../../protocol/types.ts';
+import type { Respond } from '../answer.ts';
+import type { Request } from '../request.ts';
+import type { BrokerServices } from '../services.ts';
+import { type Gathered, Gathering, lockedIn } from '../share/gathering.ts';
+import { openSession } from '../share/open-session.ts';
+import { endSession, giveBack, type Placed, sharePlace } from '../share/share-owners.ts';
+import {
+  type Acknowledged,
+  acknowledge,
+  continueSession,
+  groupRefusal,
+  memberRefusal,
+  namedPartitions,
+  refusal,
+  ShareAnswer,
+} from '../share/share-request.ts';
+import {
+  partitionKey,
+  type SessionPartition,
+  ShareSession,
+  shareEpoch,
+  type TopicPartition,
+} from '../share/share-sessions.ts';
+import { throttle } from '../throttle.ts';
+
+/**
+ * ShareFetch, versions 1 and 2 (KIP-932). Version 2 has the strict limit of records (KIP-1206) and renewals of locks
+ * (KIP-1222). The acknowledgements in a request take effect first, so they make room for its fetch. The answer waits
+ * until they are stored.
+ */
+export function handleShareFetch(
+  request: ShareFetchRequest,
+  context: Request,
+  services: BrokerServices,
+  respond: Respond<ShareFetchResponse>,
+): void {
+  const refused = groupRefusal(request, context, services) ?? memberRefusal(request) ?? renewalRefusal(request);
+  const call = { request, context, services, respond };
+  if (refused !== null) respond(refused);
+  else if (request.shareSessionEpoch !== shareEpoch.open) {
+    const session = continueSession(request, services);
+    if (session instanceof ShareSession) serve(call, session);
+    else respond(session);
+  } else if (hasAcknowledgements(request)) respond(refusal(errorCode.INVALID_REQUEST));
+  else {
+    openSession(request.groupId!, request.memberId!, context.peer, services, (session) => {
+      if (session === null) refuseSession(call);
+      else if (session.isOver) respond(refusal(errorCode.SHARE_SESSION_NOT_FOUND));
+      else serve(call, session);
+    });
+  }
+}
+
+/** The records of an answer are on the heap until they are sent. */
+const mostAnswerBytes = 8 * 1024 * 1024;
+const recordLimitMode = 1;
+const longestRefusalMs = 30_000;
+
+interface Call {
+  readonly request: ShareFetchRequest;
+  readonly context: Request;
+  readonly services: BrokerServices;
+  readonly respond: Respond<ShareFetchResponse>;
+}
+
+function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
+  return topics.some(({ partitions }) => partitions.some((one) => one.acknowledgementBatches.length > 0));
+}
+
+function renewalRefusal(request: ShareFetchRequest): ShareOutcome | null {
+  if (!request.isRenewAck) return null;
+  const set = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const).filter((field) => request[field] !== 0);
+  const why = `${set.map((field) => `${field} must be set to 0, `).join('')}if isRenewAck is true.`;
+  return set.length === 0 ? null : refusal(errorCode.INVALID_REQUEST, why);
+}
+
+/** Clients try again at once, so the refusal takes as long as a fetch. */
+function refuseSession({ request, services, respond }: Call): void {
+  const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRefusalMs);
+  services.clock.schedule(waitMs, () => respond(refusal(errorCode.SHARE_SESSION_LIMIT_REACHED)));
+}
+
+function serve(call: Call, session: ShareSession): void {
+  const { request, context, services } = call;
+  const isClosing = request.shareSessionEpoch === shareEpoch.close;
+  if (!isClosing && !update(call, session)) {
+    endSession(services, session);
+    refuseSession(call);
+    return;
+  }
+  const acknowledged = hasAcknowledgements(request) ? namedPartitions(request) : new Map<string, Acknowledged>();
+  let gathered: Gathered = new Map();
+  let left = 2;
+  const oneDone = (): void => {
+    left -= 1;
+    if (left === 0) answer(call, session, acknowledged, gathered);
+  };
+  acknowledge(request, context, services, acknowledged.values(), oneDone);
+  if (isClosing) endSession(services, session, oneDone);
+  else {
+    fetch(call, session, (found) => {
+      gathered = found;
+      holdUntilSent(call, session, found);
+      oneDone();
+    });
+  }
+}
+
+/** False: the session has no room for its partitions. */
+function update({ request, services }: Call, session: ShareSession): boolean {
+  for (const { topicId, partitions } of request.topics) {
+    for (const { partitionIndex } of partitions) {
+      if (!services.shares.sessions.addPartition(session, topicId, partitionIndex)) return false;
+    }
+  }
+  if (request.shareSessionEpoch === shareEpoch.open) return true;
+  for (const { topicId, partitions } of request.forgottenTopicsData) {
+    for (const partition of partitions) {
+      const known = session.partitions.get(partitionKey(topicId, partition));
+      if (known !== undefined)
+        services.shares.sessions.forget(session, known, typeof sharePlace(services, known) !== 'number');
+    }
+  }
+  return true;
+}
+
+function fetch(call: Call, session: ShareSession, done: (gathered: Gathered) => void): void {
+  const { request, context, services } = call;
+  const { access } = context;
+  const refused: Gathered = new Map();
+  const placed: Placed<SessionPartition>[] = [];
+  for (const about of request.isRenewAck ? [] : session.partitions.values()) {
+    if (about.isForgotten) continue;
+    const place = sharePlace(services, about, access);
+    if (typeof place === 'number') refused.set(about, { ...nothing, errorCode: place });
+    else placed.push({ place, about });
+  }
+  const terms = termsOf(call);
+  if (placed.length === 0 || terms.maxRecords <= 0 || request.maxBytes <= 0) {
+    done(refused);
+    return;
+  }
+  // Each fetch begins at another partition, so that a full one does not keep the others waiting.
+  const first = request.shareSessionEpoch % placed.length;
+  const inTurn = first === 0 ? placed : [...placed.slice(first), ...placed.slice(0, first)];
+  new Gathering(services, session, inTurn, terms, (gathered) => {
+    for (const [about, delivery] of refused) gathered.set(about, delivery);
+    done(gathered);
+  }).begin();
+}
+
+function termsOf({ request, context, services }: Call): FetchTerms {
+  const { quotas } = services;
+  const ofQuota = quotas.has('consumer_byte_rate')
+    ? quotas.burst('consumer_byte_rate', context.quotaClient)
+    : mostAnswerBytes;
+  const ofBroker = services.config().values.number('fetch.max.bytes');
+  const maxBytes = Math.max(1, Math.floor(Math.min(request.maxBytes, ofBroker, ofQuota, mostAnswerBytes)));
+  return {
+    maxRecords: request.maxRecords,
+    batchSize: request.batchSize,
+    isStrict: request.shareAcquireMode === recordLimitMode,
+    minBytes: Math.min(request.minBytes, maxBytes),
+    maxBytes,
+    takesOneBatch: true,
+    waitMs: request.maxWaitMs,
+  };
+}
+
+/** A delivery counts only if its answer leaves this broker. */
+function holdUntilSent({ context, services }: Call, session: ShareSession, gathered: Gathered): void {
+  const locked = lockedIn(gathered);
+  if (locked.length === 0) return;
+  if (session.isOver) {
+    giveBack(services, session, locked);
+    gathered.clear();
+    return;
+  }
+  session.unsent.push(locked);
+  context.whenSent = (hasFailed) => {
+    const index = session.unsent.indexOf(locked);
+    if (index === -1) return;
+    session.unsent.splice(index, 1);
+    if (hasFailed === true || context.exchange.isGone) giveBack(services, session, locked);
+  };
+}
+
+const nothing: Delivery = { ...succeeded, index: -1, records: emptyBytes, acquired: [] };
+
+function answer(call: Call, session: ShareSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
+  const { request, context, services, respond } = call;
+  const made = new ShareAnswer<Init<PartitionData>>(context, services);
+  const add = (about: TopicPartition, delivery: Delivery, outcome = succeeded): void => {
+    made.add(about.topicId, {
+      partitionIndex: about.partition,
+      errorCode: delivery.errorCode,
+      errorMessage: delivery.errorMessage,
+      acknowledgeErrorCode: outcome.errorCode,
+      acknowledgeErrorMessage: outcome.errorMessage,
+      currentLeader: made.leaderOf(about, delivery.errorCode || outcome.errorCode),
+      records: delivery.records,
+      acquiredRecords: delivery.acquired.map(({ firstOffset, lastOffset, deliveryCount }) => {
+        return { firstOffset: BigInt(firstOffset), lastOffset: BigInt(lastOffset), deliveryCount };
+      }),
+    });
+  };
+  let bytes = 0;
+  const hasFetched = request.shareSessionEpoch !== shareEpoch.close && request.maxRecords > 0 && request.maxBytes > 0;
+  for (const [key, about] of session.partitions) {
+    const delivery = gathered.get(about) ?? (hasFetched && about.mustTell && !about.isForgotten ? nothing : undefined);
+    if (delivery === undefined) continue;
+    about.mustTell = delivery.errorCode !== 0;
+    add(about, delivery, acknowledged.get(key)?.outcome);
+    acknowledged.delete(key);
+    bytes += delivery.records.length;
+    count(services, about, delivery);
+  }
+  for (const about of acknowledged.values()) add(about, nothing, about.outcome);
+  const throttleTimeMs = throttle(services.quotas, context, 'consumer_byte_rate', bytes);
+  respond(made.response(services.shares.lockMsOf(session.groupId), throttleTimeMs));
+}
+
+function count({ topics, metrics }: BrokerServices, { topicId }: TopicPartition, { records }: Delivery): void {
+  const topicRow = records.length === 0 ? -1 : topics.findByIdUuid(topicId);
+  if (topicRow >= 0) metrics.countFetch(topicRow, topics.generationOf(topicRow), records.length, false);
+}

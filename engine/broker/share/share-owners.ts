@@ -1,0 +1,95 @@
+import type { ThreadIndex } from '../../base/brands.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import type { ShareItem, ShareQuestion } from '../../protocol/share-calls.ts';
+import type { Access } from '../../security/access.ts';
+import type { AclOperation } from '../../security/acl-codes.ts';
+import { type PartitionPlace, placeOf } from '../ask-owners.ts';
+import type { BrokerServices } from '../services.ts';
+import type { Locked, ShareSession, TopicPartition } from './share-sessions.ts';
+
+/** The place of a partition, or the error code that a share request for it gets. */
+export function sharePlace(
+  services: BrokerServices,
+  { topicId, partition }: TopicPartition,
+  access?: Access,
+  operation: AclOperation = 'Read',
+): PartitionPlace | number {
+  const { topics } = services;
+  const topicRow = topics.findByIdUuid(topicId);
+  if (topicRow < 0) return errorCode.UNKNOWN_TOPIC_ID;
+  const isRefused = access?.isFree === false && !access.allows(operation, 'Topic', topics.nameOf(topicRow));
+  return isRefused ? errorCode.TOPIC_AUTHORIZATION_FAILED : placeOf(services, topicRow, partition);
+}
+
+/** Something that concerns one partition that this node leads. */
+export interface Placed<About> {
+  readonly place: PartitionPlace;
+  readonly about: About;
+}
+
+export function byOwner<About>(all: readonly Placed<About>[]): Map<ThreadIndex, Placed<About>[]> {
+  return Map.groupBy(all, ({ place }) => place.owner);
+}
+
+export function itemOf({ place }: Placed<unknown>): ShareItem {
+  return { row: place.row, topicGeneration: place.topicGeneration };
+}
+
+/** Asks all owners at once. `answered` gets undefined for the partitions of a shard that died. */
+export function askShareOwners<About, Answer>(
+  { shares }: BrokerServices,
+  all: readonly Placed<About>[],
+  question: (some: readonly Placed<About>[]) => ShareQuestion,
+  answered: (about: About, answer: Answer | undefined) => void,
+  done: () => void,
+): void {
+  let left = 1;
+  const oneDone = (): void => {
+    left -= 1;
+    if (left === 0) done();
+  };
+  for (const [owner, some] of byOwner(all)) {
+    left += 1;
+    shares.ask(owner, question(some), (answers) => {
+      for (const [index, { about }] of some.entries()) answered(about, (answers as Answer[] | undefined)?.[index]);
+      oneDone();
+    });
+  }
+  oneDone();
+}
+
+/** Partitions that this node no longer leads have no locks here. */
+function stillLed<About extends TopicPartition>(services: BrokerServices, all: Iterable<About>): Placed<About>[] {
+  return [...all].flatMap((about) => {
+    const place = sharePlace(services, about);
+    return typeof place === 'number' ? [] : [{ place, about }];
+  });
+}
+
+/** If a release fails, the leader repeats it or has lost its locks. */
+const unheeded = (): void => {};
+
+/** Unlocks records that their member never got. */
+export function giveBack(
+  services: BrokerServices,
+  { groupId, memberId }: ShareSession,
+  locked: readonly Locked[],
+): void {
+  const question = (some: readonly Placed<Locked>[]): ShareQuestion => {
+    const items = some.map((one) => ({ ...itemOf(one), acquired: one.about.acquired }));
+    return { kind: 'share', step: 'giveBack', groupId, memberId, items };
+  };
+  askShareOwners(services, stillLed(services, locked), question, unheeded, unheeded);
+}
+
+/** Ends a session and releases its member's records. `done` when that is stored. */
+export function endSession(services: BrokerServices, session: ShareSession, done = unheeded): void {
+  const { groupId, memberId, partitions, isOver } = session;
+  services.shares.sessions.remove(session);
+  // A session that was replaced has left its locks to its successor.
+  const led = isOver ? [] : stillLed(services, partitions.values());
+  const question = (some: readonly Placed<unknown>[]): ShareQuestion => {
+    return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };
+  };
+  askShareOwners(services, led, question, unheeded, done);
+}

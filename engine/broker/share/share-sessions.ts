@@ -1,0 +1,118 @@
+import type { TopicId } from '../../base/brands.ts';
+import type { Acquired } from '../../protocol/share-calls.ts';
+
+export const shareEpoch = { open: 0, close: -1 } as const;
+
+/** The partitions in all sessions of a shard. */
+const mostPartitions = 250_000;
+
+export interface TopicPartition {
+  readonly topicId: TopicId;
+  readonly partition: number;
+}
+
+export interface SessionPartition extends TopicPartition {
+  /** The next answer names it even without records. */
+  mustTell: boolean;
+  /** It is not fetched any more, but the member may still hold locks there. */
+  isForgotten: boolean;
+}
+
+export interface Locked extends TopicPartition {
+  readonly acquired: readonly Acquired[];
+}
+
+export function partitionKey(topicId: TopicId, partition: number): string {
+  return topicId + partition;
+}
+
+/** What one member of a share group fetches from this broker (KIP-932). */
+export class ShareSession {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly partitions = new Map<string, SessionPartition>();
+  /** The sessions that end with the same connection. */
+  readonly ofConnection: Set<ShareSession>;
+  nextEpoch = 1;
+  isOver = false;
+  /** Ends the fetch that waits. */
+  stopFetch: (() => void) | undefined;
+  /** The records in answers that the kernel has not taken completely. */
+  readonly unsent: (readonly Locked[])[] = [];
+
+  constructor(groupId: string, memberId: string, ofConnection: Set<ShareSession>) {
+    this.groupId = groupId;
+    this.memberId = memberId;
+    this.ofConnection = ofConnection;
+  }
+
+  advance(): void {
+    this.nextEpoch = this.nextEpoch === 0x7fffffff ? 1 : this.nextEpoch + 1;
+  }
+}
+
+/** The share sessions of one shard's connections. */
+export class ShareSessions {
+  size = 0;
+  partitionCount = 0;
+  /** By member and group. */
+  private readonly members = new Map<string, Map<string, ShareSession>>();
+  private fetchCount = 0;
+
+  get(groupId: string, memberId: string): ShareSession | undefined {
+    return this.members.get(memberId)?.get(groupId);
+  }
+
+  /** It replaces an earlier session of the member, whose locks stay. */
+  open(groupId: string, memberId: string, ofConnection: Set<ShareSession>): ShareSession {
+    this.openedElsewhere(groupId, memberId);
+    const session = new ShareSession(groupId, memberId, ofConnection);
+    this.members.set(memberId, (this.members.get(memberId) ?? new Map()).set(groupId, session));
+    ofConnection.add(session);
+    this.size += 1;
+    return session;
+  }
+
+  /** Removes the member's session, and returns how many others there are. */
+  openedElsewhere(groupId: string, memberId: string): number {
+    const session = this.get(groupId, memberId);
+    if (session !== undefined) this.remove(session);
+    return this.size;
+  }
+
+  remove(session: ShareSession): void {
+    if (session.isOver) return;
+    session.isOver = true;
+    const groups = this.members.get(session.memberId)!;
+    groups.delete(session.groupId);
+    if (groups.size === 0) this.members.delete(session.memberId);
+    session.ofConnection.delete(session);
+    this.size -= 1;
+    this.partitionCount -= session.partitions.size;
+    session.stopFetch?.();
+  }
+
+  /** False: there is no room for another partition. */
+  addPartition(session: ShareSession, topicId: TopicId, partition: number): boolean {
+    const key = partitionKey(topicId, partition);
+    const known = session.partitions.get(key);
+    if (known?.isForgotten === false) return true;
+    if (known === undefined && this.partitionCount >= mostPartitions) return false;
+    if (known === undefined) this.partitionCount += 1;
+    session.partitions.set(key, { topicId, partition, mustTell: true, isForgotten: false });
+    return true;
+  }
+
+  /** `mayHoldLocks`: the partition is led here, so the end of the session must release its records. */
+  forget(session: ShareSession, known: SessionPartition, mayHoldLocks: boolean): void {
+    known.isForgotten = true;
+    if (mayHoldLocks) return;
+    session.partitions.delete(partitionKey(known.topicId, known.partition));
+    this.partitionCount -= 1;
+  }
+
+  /** A number that no other fetch of the node has. */
+  nextFetchId(shard: number, shards: number): number {
+    return this.fetchCount++ * shards + shard;
+  }
+}

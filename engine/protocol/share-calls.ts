@@ -1,0 +1,87 @@
+/** What the shard of a connection asks the owners of share partitions, as plain data. Offsets are numbers. */
+
+/** How a member acknowledges a record (KIP-932); `renew` is of KIP-1222. */
+export const acknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
+
+export interface Acknowledgement {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  /** One for all records, or one for each. */
+  readonly types: readonly number[];
+}
+
+/** Records that are locked for a member. */
+export interface Acquired {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly deliveryCount: number;
+}
+
+export interface ShareOutcome {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+export const succeeded: ShareOutcome = { errorCode: 0, errorMessage: null };
+
+/** A partition that this node leads. */
+export interface ShareItem {
+  readonly row: number;
+  readonly topicGeneration: number;
+}
+
+interface OfMember<Item> {
+  readonly kind: 'share';
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly items: readonly Item[];
+}
+
+/** What a ShareFetch may take. */
+export interface FetchTerms {
+  readonly maxRecords: number;
+  readonly batchSize: number;
+  /** `record_limit` of KIP-1206: no more than `maxRecords`, even if that divides a batch. */
+  readonly isStrict: boolean;
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  /** The first batch is taken however large it is. */
+  readonly takesOneBatch: boolean;
+  readonly waitMs: number;
+}
+
+/** Answered with a `Delivery` for each item that has records or an error. */
+export interface ShareFetchQuestion extends OfMember<ShareItem> {
+  readonly step: 'fetch';
+  /** Unique in the node. */
+  readonly fetchId: number;
+  readonly terms: FetchTerms;
+}
+
+export interface Delivery extends ShareOutcome {
+  /** The index of the item in the question. */
+  readonly index: number;
+  readonly records: Uint8Array;
+  readonly acquired: readonly Acquired[];
+}
+
+/** Unless noted, the answer has a `ShareOutcome` for each item. */
+export type ShareQuestion =
+  | ShareFetchQuestion
+  /** Has a fetch answered at once. Cancelling its question would lose an answer that is on its way, with its locks. */
+  | { readonly kind: 'share'; readonly step: 'stop'; readonly fetchId: number }
+  | (OfMember<ShareItem & { readonly batches: readonly Acknowledgement[] }> & { readonly step: 'acknowledge' })
+  /** The member never got these records. */
+  | (OfMember<ShareItem & { readonly acquired: readonly Acquired[] }> & { readonly step: 'giveBack' })
+  /** The member's session has ended. */
+  | (OfMember<ShareItem> & { readonly step: 'leave' })
+  /** Answered with a `ShareProgress` or null for each item. */
+  | (OfMember<ShareItem> & { readonly step: 'progress' })
+  /** The member opens a session on another shard. Answered with the number of sessions that stay on this one. */
+  | { readonly kind: 'share'; readonly step: 'opened'; readonly groupId: string; readonly memberId: string };
+
+export function acquiredCount(acquired: readonly Acquired[]): number {
+  let count = 0;
+  for (const { firstOffset, lastOffset } of acquired) count += lastOffset - firstOffset + 1;
+  return count;
+}

@@ -1,0 +1,165 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import type { Compression } from '../../base/codec.ts';
+import type { Logger } from '../../base/logger.ts';
+import { errorName } from '../../protocol/errors.ts';
+import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
+import { storedLastOffset } from '../../protocol/records/old-batches.ts';
+import type { Partition } from '../../replica/partition.ts';
+import { deadLetter, type Letter, letterBytes, recordsIn } from '../../share/dead-letters.ts';
+import type { ShareSettings } from '../../share/settings.ts';
+import type { GivenUp, SharePartition } from '../../share/share-partition.ts';
+import { recordState } from '../../share/spans.ts';
+import type { DeadLetterWriter } from './dead-letter-writer.ts';
+import { readPage } from './read-page.ts';
+
+const firstRetryMs = 100;
+const longestRetryMs = 5_000;
+/** The limits of one write, and of the read for it. */
+const mostLetters = 1_000;
+const mostBytes = 512 * 1024;
+
+export interface SenderHost {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly compression: Compression;
+  readonly deadLetters: Pick<DeadLetterWriter, 'write' | 'maxBytes'>;
+  count(what: 'shareDeadLetters' | 'shareFailedDeadLetterWrites', count: number): void;
+}
+
+export interface SenderOptions {
+  readonly groupId: string;
+  readonly partition: Partition;
+  readonly records: SharePartition;
+  readonly host: SenderHost;
+  settings(): ShareSettings;
+  /** Records were archived, or a pause is over. */
+  resume(): void;
+}
+
+/**
+ * Writes the dead letters of one share partition, and archives their records after that. It never gives up: while the
+ * topic takes nothing, the records hold the start offset back.
+ */
+export class DeadLetterSender {
+  isSending = false;
+  /** Why the last write failed. */
+  problem: string | null = null;
+  private readonly options: SenderOptions;
+  private retry: Timer | undefined;
+  private retryMs = firstRetryMs;
+  private isClosed = false;
+
+  constructor(options: SenderOptions) {
+    this.options = options;
+  }
+
+  send(): void {
+    const { records, partition, settings, resume } = this.options;
+    if (records.count(recordState.deadLetter) === 0 || this.isSending || this.retry !== undefined) return;
+    const { deadLetterTopic: topic, copiesDeadLetters } = settings();
+    const due = records.deadLetters();
+    if (topic === null) {
+      for (const { first, last } of due) records.archive(first, last);
+      this.problem = null;
+      resume();
+      return;
+    }
+    this.isSending = true;
+    const from = due[0]!.first;
+    const { logStartOffset, highWatermark: bound } = partition.log;
+    if (!copiesDeadLetters || from < logStartOffset) {
+      this.write(topic, due, copiesDeadLetters ? logStartOffset : Number.POSITIVE_INFINITY, new Map());
+      return;
+    }
+    readPage(partition, { from, bound, maxBytes: mostBytes, reader: 'deadLetters' }, (page) => {
+      if (this.isClosed) return;
+      if (typeof page === 'number') this.failed(`their records cannot be read: ${errorName(page)}`);
+      else if (page.upTo === from) this.failed('their records cannot be read yet');
+      else this.writeCopies(topic, due, page.bytes, page.upTo);
+    });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.retry?.cancel();
+  }
+
+  private writeCopies(topic: string, due: readonly GivenUp[], bytes: Uint8Array, pageEnd: number): void {
+    const { host, partition } = this.options;
+    const wanted = new Set(offsetsOf(due, pageEnd).map(([offset]) => offset));
+    const copies = new Map<number, Letter>();
+    let copiedBytes = 0;
+    let next = due[0]!.first;
+    let at = 0;
+    for (; at < bytes.length && copiedBytes < mostBytes; at += batchSizeBytes(bytes, at)) {
+      const first = next;
+      next = storedLastOffset(bytes, at) + 1;
+      if (!due.some((some) => some.first < next && some.last >= first)) continue;
+      try {
+        for (const [offset, record] of recordsIn(bytes, at, host.compression, (offset) => wanted.has(offset))) {
+          copies.set(offset, record);
+          copiedBytes += letterBytes(record);
+        }
+      } catch (error) {
+        const fields = { err: error, partition: partition.name, offset: first };
+        host.logger.warn(fields, 'a batch cannot be inflated, so its dead letters have only headers');
+      }
+    }
+    this.write(topic, due, at < bytes.length ? next : pageEnd, copies);
+  }
+
+  /** Writes the first of the letters below `upTo`. */
+  private write(topic: string, due: readonly GivenUp[], upTo: number, copies: ReadonlyMap<number, Letter>): void {
+    const { groupId, partition, records, host, resume } = this.options;
+    const origin = { groupId, topic: partition.identity.topic, partition: partition.identity.partition };
+    const maxBytes = host.deadLetters.maxBytes(topic);
+    const letters: Letter[] = [];
+    let end = 0;
+    let room = Math.min(maxBytes, mostBytes);
+    for (const [offset, of] of offsetsOf(due, upTo)) {
+      const letter = deadLetter(origin, offset, of, copies.get(offset), maxBytes);
+      room -= letterBytes(letter);
+      if (room < 0 && letters.length > 0) break;
+      letters.push(letter);
+      end = offset;
+    }
+    host.deadLetters.write(topic, origin.partition, letters, (problem) => {
+      if (this.isClosed) return;
+      if (problem !== null) {
+        this.failed(problem);
+        return;
+      }
+      // Only these: records between them may have become due meanwhile.
+      for (const { first, last } of due) if (first <= end) records.archive(first, Math.min(last, end));
+      host.count('shareDeadLetters', letters.length);
+      this.isSending = false;
+      this.problem = null;
+      this.retryMs = firstRetryMs;
+      resume();
+    });
+  }
+
+  private failed(problem: string): void {
+    const { groupId, partition, host, resume } = this.options;
+    const fields = { group: groupId, partition: partition.name, problem };
+    if (problem !== this.problem) host.logger.warn(fields, 'dead letters wait, because they cannot be written');
+    host.count('shareFailedDeadLetterWrites', 1);
+    this.isSending = false;
+    this.problem = problem;
+    this.retry = host.clock.schedule(this.retryMs, () => {
+      this.retry = undefined;
+      resume();
+    });
+    this.retryMs = Math.min(this.retryMs * 2, longestRetryMs);
+  }
+}
+
+function offsetsOf(due: readonly GivenUp[], upTo: number): [number, GivenUp][] {
+  const offsets: [number, GivenUp][] = [];
+  for (const some of due) {
+    for (let offset = some.first; offset <= some.last && offset < upTo && offsets.length < mostLetters; offset++) {
+      offsets.push([offset, some]);
+    }
+  }
+  return offsets;
+}

@@ -1,0 +1,154 @@
+import type { Clock } from '../../base/clock.ts';
+import type { Checksum } from '../../base/codec.ts';
+import { ProduceCall, type ProducePort } from '../../broker/ports.ts';
+import type { InternalTopic } from '../../broker/services.ts';
+import { shardOf } from '../../metadata/columns/placement.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
+import { errorCode, errorName } from '../../protocol/errors.ts';
+import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/produce-request.js';
+import { decode } from '../../protocol/generated/produce-response.js';
+import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
+import { type Letter, letterBytes } from '../../share/dead-letters.ts';
+import type { BrokerCalls } from '../broker-calls.ts';
+import type { ShardConfig } from '../shard-config.ts';
+
+const produceCodecs = { apiKey, lowestVersion, highestVersion, encode, decode };
+const replicationTimeoutMs = 20_000;
+/** The limit of a batch of dead letters, unless its topic has a lower one or a single letter is larger. */
+const mostBatchBytes = 1024 * 1024;
+const enableKey = 'errors.deadletterqueue.group.enable';
+
+/** Null: all is committed. Otherwise why not; some of the letters may have been written. */
+export type Written = (problem: string | null) => void;
+
+export interface DeadLetterOptions {
+  readonly nodeId: number;
+  readonly shards: number;
+  readonly clock: Clock;
+  readonly checksum: Checksum;
+  readonly metadata: SharedMetadata;
+  readonly config: ShardConfig;
+  readonly produce: ProducePort;
+  /** Undefined for a node without others. */
+  readonly calls: Pick<BrokerCalls, 'call'> | undefined;
+  overridesOf(topicRow: number): ReadonlyMap<string, string>;
+  /** Resolves to an error code; 0 also if the topic exists. */
+  createTopic(topic: InternalTopic): Promise<number>;
+}
+
+/** Writes dead letters (KIP-1191) to their topic, on this broker or on another. Its callers repeat what fails. */
+export class DeadLetterWriter {
+  private readonly options: DeadLetterOptions;
+
+  constructor(options: DeadLetterOptions) {
+    this.options = options;
+  }
+
+  /** The room for letters in one batch of the topic. */
+  maxBytes(topic: string): number {
+    const { metadata, config } = this.options;
+    const row = metadata.topics.findByNameString(topic);
+    const most = row < 0 ? config.number('message.max.bytes') : config.topicSettings(row).validation.maxMessageBytes;
+    return most - batchHeaderBytes;
+  }
+
+  /** The letters of one partition go to one partition, in their order. `done` may be called at once. */
+  write(topic: string, sourcePartition: number, letters: readonly Letter[], done: Written): void {
+    const { metadata, clock, checksum } = this.options;
+    const topicRow = metadata.topics.findByNameString(topic);
+    const problem = this.problemOf(topic, topicRow);
+    if (problem !== null || letters.length === 0) done(problem);
+    else if (topicRow < 0) this.create(topic, done);
+    else {
+      const builder = new BatchBuilder();
+      let room = Math.min(this.maxBytes(topic), mostBatchBytes);
+      for (const letter of letters) {
+        room -= letterBytes(letter);
+        if (room < 0 && builder.recordCount > 0) break;
+        builder.append(clock.wallMs(), letter.key, letter.value, letter.headers);
+      }
+      const rest = letters.slice(builder.recordCount);
+      const partition = sourcePartition % metadata.topics.partitionCountOf(topicRow);
+      this.append(topicRow, partition, builder.build(checksum), (code) => {
+        if (code !== 0) done(`${topic}-${partition} did not take them: ${errorName(code)}`);
+        else if (rest.length === 0) done(null);
+        else this.write(topic, sourcePartition, rest, done);
+      });
+    }
+  }
+
+  /** The broker writes with its own permissions, so a topic must have agreed to that. */
+  private problemOf(topic: string, topicRow: number): string | null {
+    const { values } = this.options.config.effective;
+    const prefix = values.text('errors.deadletterqueue.topic.name.prefix');
+    if (topic.startsWith('__')) return `${topic} is the name of an internal topic`;
+    if (!topic.startsWith(prefix))
+      return `${topic} does not begin with ${prefix} (errors.deadletterqueue.topic.name.prefix)`;
+    if (topicRow < 0) {
+      const mayCreate = values.boolean('errors.deadletterqueue.auto.create.topics.enable');
+      return mayCreate ? null : `the topic ${topic} does not exist: create it with ${enableKey}=true`;
+    }
+    const isEnabled = this.options.overridesOf(topicRow).get(enableKey)?.trim().toLowerCase() === 'true';
+    return isEnabled ? null : `the topic ${topic} does not have ${enableKey}=true`;
+  }
+
+  private create(name: string, done: Written): void {
+    const configs = [
+      { name: enableKey, value: 'true' },
+      { name: 'message.timestamp.type', value: 'CreateTime' },
+    ];
+    const failed = (why: unknown): void => done(`the topic ${name} could not be created: ${why}`);
+    this.options.createTopic({ name, numPartitions: -1, replicationFactor: -1, configs }).then((code) => {
+      if (code === 0) done(`the topic ${name} is being created`);
+      else failed(errorName(code));
+    }, failed);
+  }
+
+  private append(topicRow: number, partition: number, batch: Uint8Array, done: (code: number) => void): void {
+    const { metadata, nodeId, shards, produce, calls } = this.options;
+    const { topics, partitions } = metadata;
+    const row = topics.partitionRow(topicRow, partition);
+    const leader = row < 0 ? -1 : partitions.leader(row);
+    if (leader === nodeId) {
+      const call = new OneBatch(batch, done);
+      call.add(
+        shardOf(topics.nameHashOf(topicRow), partition, shards),
+        row,
+        topics.generationOf(topicRow),
+        0,
+        batch.length,
+      );
+      const start = (): void => void produce.start(call, start);
+      start();
+    } else if (leader < 0 || calls === undefined) done(errorCode.LEADER_NOT_AVAILABLE);
+    else {
+      const partitionData = [{ index: partition, records: batch }];
+      const topicData = [{ name: topics.nameOf(topicRow), topicId: topics.idOf(topicRow), partitionData }];
+      calls.call(leader, produceCodecs, { acks: -1, timeoutMs: replicationTimeoutMs, topicData }, (response) => {
+        done(response?.responses[0]?.partitionResponses[0]?.errorCode ?? errorCode.NETWORK_EXCEPTION);
+      });
+    }
+  }
+}
+
+class OneBatch extends ProduceCall {
+  private readonly done: (code: number) => void;
+  private code = 0;
+
+  constructor(batch: Uint8Array, done: (code: number) => void) {
+    super(batch, -1, -1, replicationTimeoutMs);
+    this.done = done;
+  }
+
+  protected override batchCompleted(_index: number, code: number): void {
+    this.code = code;
+  }
+
+  /** The batch is on the heap, so nothing has to be given back. */
+  protected override allWritten(): void {}
+
+  protected override allCompleted(): void {
+    this.done(this.code);
+  }
+}

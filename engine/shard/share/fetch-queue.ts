@@ -1,0 +1,56 @@
+import type { Seat } from './waiting-fetch.ts';
+
+/**
+ * The fetches that wait for one share partition. The member that was served longest ago comes first. A member keeps its
+ * turn from one fetch to the next until it is served, so a fetch that runs out of time loses nothing.
+ */
+export class FetchQueue {
+  /** By rising ticket. */
+  readonly seats: Seat[] = [];
+  private readonly tickets = new Map<string, number>();
+  private nextTicket = 0;
+  private asking: Seat[] = [];
+
+  /** The number of members that have fetched and not left. */
+  get memberCount(): number {
+    return this.tickets.size;
+  }
+
+  add(seat: Seat): void {
+    this.asking.push(seat);
+    if (seat.ticket !== -1) return;
+    const { seats } = this;
+    const { memberId } = seat.fetch;
+    if (!this.tickets.has(memberId)) this.toEnd(memberId);
+    seat.ticket = this.tickets.get(memberId)!;
+    let index = seats.length;
+    while (index > 0 && seats[index - 1]!.ticket > seat.ticket) index -= 1;
+    seats.splice(index, 0, seat);
+  }
+
+  remove(seat: Seat): void {
+    if (seat.ticket === -1) return;
+    seat.ticket = -1;
+    this.seats.splice(this.seats.indexOf(seat), 1);
+  }
+
+  toEnd(memberId: string): void {
+    this.tickets.set(memberId, this.nextTicket++);
+  }
+
+  leave(memberId: string): void {
+    this.tickets.delete(memberId);
+    for (const { fetch } of this.seats.filter((seat) => seat.fetch.memberId === memberId)) fetch.finish();
+  }
+
+  forgetMembers(): void {
+    this.tickets.clear();
+  }
+
+  /** Tells the fetches that came since the last call, or all, that there is nothing more for now. */
+  settle(isOpen: boolean, isForAll = false): void {
+    const seats = isForAll ? [...this.seats] : this.asking;
+    if (this.asking.length > 0) this.asking = [];
+    for (const seat of seats) if (seat.ticket !== -1) seat.settle(isOpen);
+  }
+}

@@ -1,0 +1,265 @@
+import type { Timer } from '../../base/clock.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { type Acknowledgement, type Acquired, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import type { ShareProgress } from '../../protocol/share-progress.ts';
+import type { ShareKey, ShareStateClient, StateRead } from '../../protocol/share-state.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { Watch } from '../../replica/watches.ts';
+import type { ShareSettings } from '../../share/settings.ts';
+import { SharePartition } from '../../share/share-partition.ts';
+import { recordState } from '../../share/spans.ts';
+import { DeadLetterSender, type SenderHost } from './dead-letter-sender.ts';
+import { FetchQueue } from './fetch-queue.ts';
+import type { ReadAheads } from './read-ahead.ts';
+import { RecordDealer } from './record-dealer.ts';
+import { coordinatorRetryMs, outcomeForMember, StoredState } from './stored-state.ts';
+import type { FetchSource, Seat } from './waiting-fetch.ts';
+
+/** Without a fetch for so long, the bytes that were read ahead are dropped. */
+const keepsBytesMs = 5_000;
+/** Without a fetch for so long, members are forgotten: the shard of their sessions may have died. */
+const keepsMembersMs = 5 * 60_000;
+
+export const notLoaded: ShareOutcome = { errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: null };
+
+/** What the share partitions of a shard have in common. */
+export interface ShareHost extends SenderHost {
+  readonly states: ShareStateClient;
+  readonly aheads: ReadAheads;
+  settingsOf(groupId: string): ShareSettings;
+  countAcknowledged(type: number, count: number): void;
+  count(what: 'shareLockTimeouts' | 'shareDeadLetters' | 'shareFailedDeadLetterWrites', count: number): void;
+  /** The share partition is of no use any more. */
+  ended(share: LedShare): void;
+}
+
+interface Loaded {
+  readonly records: SharePartition;
+  readonly state: StoredState;
+  readonly dealer: RecordDealer;
+  readonly letters: DeadLetterSender;
+}
+
+/** One share partition while this node leads its partition: it joins records, fetches, stored state and time. */
+export class LedShare implements FetchSource {
+  readonly key: ShareKey;
+  readonly partition: Partition;
+  private readonly host: ShareHost;
+  private readonly queue = new FetchQueue();
+  private readonly settings = (): ShareSettings => this.host.settingsOf(this.key.groupId);
+  private earlier: SharePartition | undefined;
+  private loaded: Loaded | undefined;
+  private watch: Watch | undefined;
+  private leaderEpoch = -1;
+  private timer: Timer | undefined;
+  private timerMs = Number.POSITIVE_INFINITY;
+  private lastFetchMs: number;
+  /** No record is handed out before the start offset is stored. */
+  private isOpening = true;
+  private isWorking = false;
+  private hasWork = false;
+  private outcome: ShareOutcome | undefined;
+
+  /** `earlier`: the records of a predecessor that had no members left. */
+  constructor(groupId: string, partition: Partition, host: ShareHost, earlier?: SharePartition) {
+    this.key = { groupId, topicId: partition.identity.topicId, partition: partition.identity.partition };
+    this.partition = partition;
+    this.host = host;
+    this.earlier = earlier;
+    this.lastFetchMs = host.clock.monotonicMs();
+  }
+
+  start(): void {
+    this.partition.whenOpen(() => {
+      this.leaderEpoch = this.partition.leaderEpoch;
+      if (!this.stillLeads()) return;
+      this.watch = this.partition.watches.begin(() => this.work());
+      this.load();
+    });
+  }
+
+  get records(): SharePartition | undefined {
+    return this.loaded?.records;
+  }
+
+  /** No member uses it and nothing is under way. Meanwhile an administrator may change the group's offsets. */
+  get isAbandoned(): boolean {
+    const { loaded, queue } = this;
+    if (queue.memberCount > 0 || loaded === undefined) return false;
+    return loaded.state.isIdle && !loaded.letters.isSending && loaded.records.count(recordState.acquired) === 0;
+  }
+
+  offer(seat: Seat): void {
+    if (this.outcome !== undefined) {
+      seat.fail(this.outcome);
+      return;
+    }
+    this.lastFetchMs = this.host.clock.monotonicMs();
+    this.queue.add(seat);
+    this.work();
+  }
+
+  withdraw(seat: Seat): void {
+    this.queue.remove(seat);
+  }
+
+  readableBytes(): number {
+    return this.outcome === undefined ? (this.loaded?.dealer.readableBytes() ?? 0) : 0;
+  }
+
+  acknowledge(memberId: string, batches: readonly Acknowledgement[], done: (outcome: ShareOutcome) => void): void {
+    const { loaded, host } = this;
+    const outcome = loaded?.records.acknowledge(memberId, batches, host.clock.monotonicMs(), host.countAcknowledged);
+    if (outcome === succeeded) loaded!.state.store(done);
+    else done(outcome ?? notLoaded);
+    this.work();
+  }
+
+  giveBack(memberId: string, acquired: readonly Acquired[]): void {
+    this.loaded?.records.giveBack(memberId, acquired);
+    this.work();
+  }
+
+  leave(memberId: string, done: (outcome: ShareOutcome) => void): void {
+    const { loaded } = this;
+    this.queue.leave(memberId);
+    loaded?.records.releaseAll(memberId, this.host.clock.monotonicMs());
+    if (loaded === undefined) done(succeeded);
+    else loaded.state.store(done);
+    this.work();
+  }
+
+  progress(): ShareProgress | null {
+    const { loaded } = this;
+    return loaded === undefined ? null : { ...loaded.records.progress(), deadLetterProblem: loaded.letters.problem };
+  }
+
+  /** Called about once a second. It also notices changes of the configuration and of the log's start. */
+  tick(nowMs: number): void {
+    const { loaded, queue } = this;
+    const idleMs = queue.seats.length > 0 ? 0 : nowMs - this.lastFetchMs;
+    if (idleMs > keepsMembersMs) queue.forgetMembers();
+    if (idleMs > keepsBytesMs) loaded?.dealer.ahead.clear();
+    this.work();
+    if (loaded === undefined || !this.isAbandoned) return;
+    const { records } = loaded;
+    if (records.count(recordState.paused) + records.count(recordState.deadLetter) === 0) this.end(notLoaded);
+  }
+
+  /** Everything that waits is told `outcome`. The locks are forgotten. */
+  end(outcome: ShareOutcome): void {
+    if (this.outcome !== undefined) return;
+    this.outcome = outcome;
+    this.host.ended(this);
+    this.watch?.end();
+    this.timer?.cancel();
+    this.loaded?.dealer.close();
+    this.loaded?.letters.close();
+    this.loaded?.state.close(outcome);
+    for (const seat of [...this.queue.seats]) seat.fail(outcome);
+  }
+
+  /** The locks outlast a new epoch of the same leader. After a larger step another node may have led in between. */
+  private stillLeads(): boolean {
+    const { partition } = this;
+    const hasSkipped = partition.leaderEpoch > this.leaderEpoch + 1;
+    const code = partition.readError(-1) || (hasSkipped ? errorCode.NOT_LEADER_OR_FOLLOWER : 0);
+    if (code !== 0) this.end({ errorCode: code, errorMessage: null });
+    this.leaderEpoch = partition.leaderEpoch;
+    return this.outcome === undefined;
+  }
+
+  private load(): void {
+    const { states, clock } = this.host;
+    states.read(this.key, this.leaderEpoch, (read) => {
+      if (!this.stillLeads()) return;
+      const outcome = read.errorCode === 0 ? succeeded : outcomeForMember(read);
+      // Clients take this error in a fetch for a fault of theirs, so the fetches wait.
+      const isAway = outcome.errorCode === errorCode.COORDINATOR_NOT_AVAILABLE;
+      if (isAway && this.queue.memberCount > 0) this.timer = clock.schedule(coordinatorRetryMs, () => this.load());
+      else if (outcome !== succeeded) this.end(isAway ? notLoaded : outcome);
+      else if (read.startOffset >= 0) this.begin(read, read.startOffset);
+      else this.findStart((offset) => this.begin(read, offset));
+    });
+  }
+
+  /** `share.auto.offset.reset` */
+  private findStart(found: (offset: number) => void): void {
+    const { partition } = this;
+    const { log } = partition;
+    const { reset } = this.settings();
+    if (typeof reset !== 'number') {
+      found(reset === 'earliest' ? log.logStartOffset : log.highWatermark);
+      return;
+    }
+    log.lookUpOffset(Math.max(0, Math.floor(this.host.clock.wallMs() - reset)), (error, { offset }) => {
+      if (!this.stillLeads()) return;
+      if (error !== null) this.end({ errorCode: partition.readFailed(error), errorMessage: null });
+      else found(offset < 0 ? log.highWatermark : Math.min(offset, log.highWatermark));
+    });
+  }
+
+  private begin({ stateEpoch, startOffset, stateBatches }: StateRead, from: number): void {
+    const { host, key, partition, queue, settings } = this;
+    const { clock, aheads } = host;
+    const records = new SharePartition(from, settings);
+    records.restore(stateBatches, clock.monotonicMs(), this.earlier);
+    this.earlier = undefined;
+    // A start that was only chosen is stored at once. Another leader would choose a later one, and skip records.
+    if (startOffset < 0) records.hasChanges = true;
+    const resume = (): void => this.work();
+    const state = new StoredState({
+      ...{ client: host.states, clock, key, stateEpoch, records, written: resume },
+      leaderEpoch: () => this.leaderEpoch,
+      refused: (outcome) => this.end(outcome),
+    });
+    const dealer = new RecordDealer({ partition, records, queue, aheads, clock, settings, resume });
+    const letters = new DeadLetterSender({ groupId: key.groupId, partition, records, host, settings, resume });
+    this.loaded = { records, state, dealer, letters };
+    state.store(() => {
+      this.isOpening = false;
+      this.work(true);
+    });
+  }
+
+  /** Does what is due after any event. An event that this causes is seen to before it returns. */
+  private work(settlesAll = false): void {
+    this.hasWork = true;
+    if (this.isWorking) return;
+    this.isWorking = true;
+    try {
+      while (this.hasWork && (this.watch === undefined || this.stillLeads())) {
+        this.hasWork = false;
+        this.step(settlesAll);
+      }
+    } finally {
+      this.isWorking = false;
+    }
+  }
+
+  private step(settlesAll: boolean): void {
+    const { loaded, queue } = this;
+    if (loaded === undefined || this.isOpening) {
+      queue.settle(false);
+      return;
+    }
+    const { records, state, dealer, letters } = loaded;
+    if (state.isFailing) queue.settle(false);
+    else if (dealer.deal()) queue.settle(records.nextOffset() >= 0, settlesAll);
+    if (this.outcome !== undefined) return;
+    letters.send();
+    state.store();
+    if (records.nextDueMs < this.timerMs) this.wakeAt(records);
+  }
+
+  private wakeAt(records: SharePartition): void {
+    const { clock, count } = this.host;
+    this.timer?.cancel();
+    this.timerMs = records.nextDueMs;
+    this.timer = clock.schedule(Math.max(0, Math.ceil(this.timerMs - clock.monotonicMs())), () => {
+      this.timerMs = Number.POSITIVE_INFINITY;
+      count('shareLockTimeouts', records.expire(clock.monotonicMs()));
+      this.work();
+    });
+  }
+}

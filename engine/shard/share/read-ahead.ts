@@ -1,0 +1,145 @@
+import { joinedBytes } from '../../base/joined-bytes.ts';
+import { readProducerKey } from '../../log/producer-key.ts';
+import { batchLayout } from '../../protocol/batch-layout.ts';
+import {
+  batchBaseOffset,
+  batchIsControl,
+  batchIsTransactional,
+  batchSizeBytes,
+} from '../../protocol/records/batch-view.ts';
+import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import type { Acquired } from '../../protocol/share-calls.ts';
+import { emptyBytes } from '../../protocol/types.ts';
+import { Batches } from '../../share/batches.ts';
+import type { Page } from './read-page.ts';
+
+/** What the share partitions of a shard keep of their logs, together. */
+const mostKeptBytes = 64 * 1024 * 1024;
+
+/** The read-aheads of a shard. When they hold too much, those that were filled longest ago are emptied. */
+export class ReadAheads {
+  private readonly filled = new Map<ReadAhead, number>();
+  private keptBytes = 0;
+
+  /** The read-ahead now holds this many bytes. */
+  note(ahead: ReadAhead, bytes: number): void {
+    this.keptBytes += bytes - (this.filled.get(ahead) ?? 0);
+    this.filled.delete(ahead);
+    if (bytes === 0) return;
+    for (const oldest of this.filled.keys()) {
+      if (this.keptBytes <= mostKeptBytes) break;
+      oldest.clear();
+    }
+    this.filled.set(ahead, bytes);
+  }
+}
+
+/**
+ * The part of a log from which a share partition hands out records. Members take little at a time, often less than a
+ * batch, so one read serves many fetches. The bytes never change, and answers refer to them.
+ */
+export class ReadAhead {
+  batches = new Batches();
+  /** It has all batches between these offsets. */
+  from = 0;
+  upTo = 0;
+  private bytes: Uint8Array = emptyBytes;
+  /** Where each batch begins, and where the last one ends. */
+  private positions = [0];
+  private readonly all: ReadAheads;
+
+  constructor(all: ReadAheads) {
+    this.all = all;
+  }
+
+  has(offset: number): boolean {
+    return offset >= this.from && offset < this.upTo;
+  }
+
+  /** The size of the batches from the one with `offset` on. */
+  bytesFrom(offset: number): number {
+    return this.bytes.length - this.positions[this.batches.indexOf(offset)]!;
+  }
+
+  /** The average size of a record, as far as it is known. */
+  get recordBytes(): number {
+    return this.bytes.length === 0 ? 0 : this.bytes.length / (this.upTo - this.batches.firsts[0]!);
+  }
+
+  clear(): void {
+    this.keepFrom(this.upTo, this.upTo);
+    this.all.note(this, 0);
+  }
+
+  /** Adds a page. If it continues what is here, the batches from the one with `neededFrom` on stay. */
+  add(page: Page, neededFrom: number): void {
+    this.keepFrom(page.from === this.upTo && this.has(neededFrom) ? neededFrom : this.upTo, page.from);
+    const { bytes } = page;
+    const base = this.bytes.length;
+    let next = page.from;
+    for (let at = 0; at < bytes.length; ) {
+      const isOld = isOldBatch(bytes, at);
+      const last = storedLastOffset(bytes, at);
+      // The formats before magic 2 name only their last offset.
+      this.batches.add(isOld ? next : batchBaseOffset(bytes, at), last, !isOld && isHidden(bytes, at, page));
+      next = last + 1;
+      at += batchSizeBytes(bytes, at);
+      this.positions.push(base + at);
+    }
+    this.bytes = base === 0 ? bytes : joinedBytes([this.bytes, bytes]);
+    this.upTo = page.upTo;
+    this.all.note(this, this.bytes.buffer.byteLength);
+  }
+
+  /** The offset after the batches from the one with `offset` on that fit into `maxBytes`; `offset` if none does. */
+  endWithin(offset: number, maxBytes: number, takesOneBatch: boolean): number {
+    const { batches, positions } = this;
+    const first = batches.indexOf(offset);
+    const limit = positions[first]! + maxBytes;
+    let end = limit >= this.bytes.length ? batches.length : first + (takesOneBatch ? 1 : 0);
+    while (end < batches.length && positions[end + 1]! <= limit) end += 1;
+    return end === first ? offset : batches.lasts[end - 1]! + 1;
+  }
+
+  /** The batches that contain these records. */
+  bytesOf(acquired: readonly Acquired[]): Uint8Array {
+    const { batches, positions, bytes } = this;
+    const parts: Uint8Array[] = [];
+    let from = 0;
+    let end = 0;
+    for (const { firstOffset, lastOffset } of acquired) {
+      const first = batches.indexOf(firstOffset);
+      if (first > end) {
+        if (end > from) parts.push(bytes.subarray(positions[from], positions[end]));
+        from = first;
+      }
+      const last = batches.indexOf(lastOffset);
+      end = last < batches.length && batches.firsts[last]! <= lastOffset ? last + 1 : last;
+    }
+    const tail = bytes.subarray(positions[from], positions[end]);
+    // A small answer that its client does not read must not keep a large page alive.
+    return parts.length === 0 && tail.length * 8 >= bytes.buffer.byteLength ? tail : joinedBytes([...parts, tail]);
+  }
+
+  /** `orFrom`: where it begins if nothing stays. */
+  private keepFrom(offset: number, orFrom: number): void {
+    const { batches, positions } = this;
+    const first = batches.indexOf(offset);
+    this.from = offset < this.upTo ? offset : orFrom;
+    this.upTo = offset < this.upTo ? this.upTo : orFrom;
+    this.bytes = first === batches.length ? emptyBytes : this.bytes.subarray(positions[first]);
+    this.positions = positions.slice(first).map((position) => position - positions[first]!);
+    this.batches = new Batches();
+    for (let index = first; index < batches.length; index++) {
+      this.batches.add(batches.firsts[index]!, batches.lasts[index]!, batches.areHidden[index]!);
+    }
+  }
+}
+
+function isHidden(bytes: Uint8Array, at: number, { aborted, hidesControl }: Page): boolean {
+  if (batchIsControl(bytes, at)) return hidesControl;
+  if (aborted.length === 0 || !batchIsTransactional(bytes, at)) return false;
+  const producer = readProducerKey(bytes, at + batchLayout.producerId);
+  const offset = batchBaseOffset(bytes, at);
+  return aborted.some((one) => one.producerId === producer && one.firstOffset <= offset && offset <= one.lastOffset);
+}

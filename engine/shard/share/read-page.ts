@@ -1,0 +1,65 @@
+import { LogError } from '../../log/log-error.ts';
+import type { ReadLocation } from '../../log/reader.ts';
+import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import { emptyBytes } from '../../protocol/types.ts';
+import type { Partition } from '../../replica/partition.ts';
+
+/** How often a read is repeated because its segment was replaced. */
+const mostTries = 4;
+
+/** All batches of a log between two offsets. `upTo` equals `from` if nothing could be read. */
+export interface Page {
+  readonly from: number;
+  readonly upTo: number;
+  readonly bytes: Uint8Array;
+  readonly aborted: readonly AbortedTransaction[];
+  /** Control batches stand for records that wait for their time. They must not wake a member each. */
+  readonly hidesControl: boolean;
+}
+
+export interface PageRequest {
+  readonly from: number;
+  readonly bound: number;
+  /** The first batch is read however large it is. */
+  readonly maxBytes: number;
+  /** Members get no records that wait for their time. */
+  readonly reader: 'members' | 'membersOfCommitted' | 'deadLetters';
+}
+
+/** Reads into the heap. `done` gets a page or an error code, and may be called at once. */
+export function readPage(
+  partition: Partition,
+  request: PageRequest,
+  done: (page: Page | number) => void,
+  tries = mostTries,
+): void {
+  const { log } = partition;
+  const { from, bound, maxBytes, reader } = request;
+  const failed = (error: Error): void => {
+    const isReplaced = partition.hasLeft(log, error) || (error instanceof LogError && error.reason === 'gone');
+    if (isReplaced && tries > 1) readPage(partition, request, done, tries - 1);
+    else done(partition.readFailed(error));
+  };
+  const nothing = (upTo: number): void => done({ from, upTo, bytes: emptyBytes, aborted: [], hidesControl: false });
+  const read = (location: ReadLocation): void => {
+    const target = new Uint8Array(location.lengthBytes);
+    log.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
+      const delays = reader === 'deadLetters' || lengthBytes === 0 ? null : partition.delays;
+      const bytes = target.subarray(0, delays?.hide(target, lengthBytes, from) ?? lengthBytes);
+      const page = { from, upTo: nextOffset, bytes, aborted: [], hidesControl: delays !== null };
+      if (error !== null) failed(error);
+      else if (requiredBytes > target.length) read({ ...location, lengthBytes: requiredBytes, endOffset: -1 });
+      else if (lengthBytes === 0) nothing(from);
+      else if (reader !== 'membersOfCommitted' || !log.mayHaveAborts) done(page);
+      else
+        log.abortedAmong(location, nextOffset, (fault, aborted) =>
+          fault ? failed(fault) : done({ ...page, aborted }),
+        );
+    });
+  };
+  log.locate(from, maxBytes, bound, true, (error, location) => {
+    if (error !== null) failed(error);
+    else if (location.status === 'found') read(location);
+    else nothing(location.status === 'empty' ? Math.max(from, bound) : from);
+  });
+}

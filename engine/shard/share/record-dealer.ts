@@ -1,0 +1,142 @@
+import type { Clock } from '../../base/clock.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ShareSettings } from '../../share/settings.ts';
+import type { SharePartition } from '../../share/share-partition.ts';
+import type { FetchQueue } from './fetch-queue.ts';
+import { ReadAhead, type ReadAheads } from './read-ahead.ts';
+import { readPage } from './read-page.ts';
+import type { Seat } from './waiting-fetch.ts';
+
+const leastReadBytes = 256 * 1024;
+/** Records that came back may lie far before the new ones. A fetch does not read all that is between them. */
+const mostBytesAfterReturned = 1024 * 1024;
+/** After so many reads without a pause, other work has its turn. */
+const readsAtOnce = 16;
+
+export interface DealerOptions {
+  readonly partition: Partition;
+  readonly records: SharePartition;
+  readonly queue: FetchQueue;
+  readonly aheads: ReadAheads;
+  readonly clock: Clock;
+  settings(): ShareSettings;
+  /** `deal` can go on. */
+  resume(): void;
+}
+
+/** Hands the records of one share partition to the fetches in its queue, and reads the log for that. */
+export class RecordDealer {
+  readonly ahead: ReadAhead;
+  private readonly options: DealerOptions;
+  private isReading = false;
+  private isClosed = false;
+  private readsCommitted = false;
+  /** A read brought nothing. The same read is not tried again. */
+  private emptyRead = { from: -1, bound: -1 };
+
+  constructor(options: DealerOptions) {
+    this.options = options;
+    this.ahead = new ReadAhead(options.aheads);
+  }
+
+  readableBytes(): number {
+    const from = this.options.records.nextOffset();
+    const { log } = this.options.partition;
+    return from < 0 ? 0 : log.bytesBetween(Math.max(from, log.logStartOffset), this.bound());
+  }
+
+  /** Serves fetches in their order. False: it waits for a read, and calls `resume` after it. */
+  deal(): boolean {
+    const { records, queue, partition, clock } = this.options;
+    const { logStartOffset } = partition.log;
+    if (logStartOffset > records.startOffset) records.skip(records.startOffset, logStartOffset);
+    for (let index = 0, reads = 0; !this.isReading && index < queue.seats.length; ) {
+      const seat = queue.seats[index]!;
+      const from = records.nextOffset();
+      const bound = this.bound();
+      if (from < 0 || from >= bound) break;
+      if (!seat.fetch.wants()) index += 1;
+      else if (!this.mustRead(seat, from, bound)) index = this.serve(seat, from) ? 0 : index + 1;
+      else if (++reads <= readsAtOnce) this.read(seat, from, bound);
+      else {
+        this.isReading = true;
+        clock.schedule(0, () => this.readEnded());
+      }
+    }
+    return !this.isReading;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.ahead.clear();
+  }
+
+  private bound(): number {
+    const { partition, settings } = this.options;
+    const { readsCommitted } = settings();
+    if (readsCommitted !== this.readsCommitted) this.ahead.clear();
+    this.readsCommitted = readsCommitted;
+    return readsCommitted ? partition.log.lastStableOffset : partition.log.highWatermark;
+  }
+
+  private mustRead({ fetch }: Seat, from: number, bound: number): boolean {
+    const { ahead, emptyRead } = this;
+    const { endOffset } = this.options.records;
+    if (emptyRead.bound === bound && emptyRead.from === (ahead.has(from) ? ahead.upTo : from)) return false;
+    if (!ahead.has(from)) return true;
+    // What begins with a gap or a hidden batch is skipped first, so that it does not count as a part of the answer.
+    if (ahead.batches.firstVisible(from) > from) return false;
+    const enoughBytes = from < endOffset ? Math.min(fetch.leftBytes, mostBytesAfterReturned) : fetch.leftBytes;
+    return ahead.upTo < Math.min(bound, endOffset + this.wantedCount(fetch)) && ahead.bytesFrom(from) < enoughBytes;
+  }
+
+  private wantedCount({ leftRecords }: Seat['fetch']): number {
+    return Math.min(leftRecords, this.options.settings().maxLocks);
+  }
+
+  private read(seat: Seat, needed: number, bound: number): void {
+    const { ahead } = this;
+    const { partition, settings, queue } = this.options;
+    const from = ahead.has(needed) ? ahead.upTo : needed;
+    const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(seat.fetch)), seat.fetch.leftBytes);
+    const { readsCommitted } = this;
+    const reader = readsCommitted ? 'membersOfCommitted' : 'members';
+    let hasReturned = false;
+    this.isReading = true;
+    readPage(partition, { from, bound, maxBytes: Math.max(leastReadBytes, guessBytes), reader }, (page) => {
+      if (this.isClosed) return;
+      if (typeof page === 'number') {
+        for (const each of [...queue.seats]) each.fail({ errorCode: page, errorMessage: null });
+      } else if (page.upTo === from) this.emptyRead = { from, bound };
+      else if (readsCommitted === settings().readsCommitted) ahead.add(page, needed);
+      if (hasReturned) this.readEnded();
+      else this.isReading = false;
+    });
+    hasReturned = true;
+  }
+
+  private readEnded(): void {
+    this.isReading = false;
+    this.options.resume();
+  }
+
+  /** False: nothing changed, because not even one batch fits into the rest of this fetch. */
+  private serve(seat: Seat, from: number): boolean {
+    const { ahead } = this;
+    const { records, queue, clock } = this.options;
+    if (!ahead.has(from)) return false;
+    const visible = Math.min(ahead.batches.firstVisible(from), ahead.upTo);
+    if (visible > from) {
+      records.skip(from, visible);
+      return true;
+    }
+    const { memberId, terms, leftRecords, leftBytes, takesOneBatch } = seat.fetch;
+    const upTo = ahead.endWithin(from, leftBytes, takesOneBatch);
+    const demand = { memberId, maxRecords: leftRecords, batchSize: terms.batchSize, isStrict: terms.isStrict, upTo };
+    const acquired = records.acquire(demand, ahead.batches, clock.monotonicMs());
+    if (acquired.length === 0) return records.nextOffset() !== from;
+    queue.toEnd(memberId);
+    seat.deliver(ahead.bytesOf(acquired), acquired);
+    return true;
+  }
+}

@@ -1,0 +1,215 @@
+import type { Clock } from '../../base/clock.ts';
+import { FreshMap } from '../../base/fresh-map.ts';
+import type { ProducePort } from '../../broker/ports.ts';
+import type { ShareServices } from '../../broker/share/share-services.ts';
+import { ShareSessions } from '../../broker/share/share-sessions.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import {
+  type ShareFetchQuestion,
+  type ShareItem,
+  type ShareOutcome,
+  type ShareQuestion,
+  succeeded,
+} from '../../protocol/share-calls.ts';
+import type { ShareStateClient } from '../../protocol/share-state.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import { BrokerCalls } from '../broker-calls.ts';
+import type { Forwarder } from '../controller/forwarder.ts';
+import { createInternalTopic } from '../controller/topic-creation.ts';
+import type { Questions } from '../partitions/questions.ts';
+import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import { DeadLetterWriter } from './dead-letter-writer.ts';
+import { LedShare, notLoaded, type ShareHost } from './led-share.ts';
+import { ReadAheads } from './read-ahead.ts';
+import { type SettingsSources, ShareSettingsTable } from './share-settings.ts';
+import { refusedDelivery, Seat, WaitingFetch } from './waiting-fetch.ts';
+
+/** By the number of the type. Gaps are not counted. */
+const acknowledgementCounters = [null, 'shareAccepts', 'shareReleases', 'shareRejects', 'shareRenewals'] as const;
+
+export interface ShardSharesOptions extends SettingsSources {
+  readonly start: ShardStart;
+  readonly environment: ShardEnvironment;
+  readonly replicas: ShardReplicas;
+  readonly states: ShareStateClient;
+  readonly metrics: Metrics;
+  readonly questions: Questions;
+  readonly produce: ProducePort;
+  readonly forwarder: Forwarder;
+  readonly logIn: RpcLogIn;
+}
+
+/** A shard's part of share groups: the share partitions of the partitions that it leads, and its clients' sessions. */
+export class ShardShares {
+  readonly services: ShareServices;
+  readonly deadLetters: DeadLetterWriter;
+  private readonly replicas: ShardReplicas;
+  private readonly clock: Clock;
+  private readonly host: ShareHost;
+  /** Connections of their own, so that dead letters that wait for replicas hold up no other request. */
+  private readonly calls: BrokerCalls | undefined;
+  /** By group and row. */
+  private readonly groups = new Map<string, Map<number, LedShare>>();
+  private readonly fetches = new FreshMap<number, WaitingFetch>();
+
+  constructor(options: ShardSharesOptions) {
+    const { environment, replicas, states, metrics, questions } = options;
+    const { clock, clientLog: logger, compression } = environment;
+    const settings = new ShareSettingsTable(options);
+    this.replicas = replicas;
+    this.clock = clock;
+    this.calls = brokerCalls(options);
+    this.deadLetters = deadLetterWriter(options, this.calls);
+    this.host = {
+      ...{ clock, logger, compression, states, aheads: new ReadAheads(), deadLetters: this.deadLetters },
+      settingsOf: (groupId) => settings.of(groupId),
+      countAcknowledged: (type, count) => {
+        const counter = acknowledgementCounters[type];
+        if (counter) metrics.add(counter, count);
+      },
+      count: (what, count) => metrics.add(what, count),
+      ended: (share) => this.remove(share),
+    };
+    this.services = {
+      sessions: new ShareSessions(),
+      ask: (owner, question, answered) => questions.ask(owner, question, answered),
+      countEviction: () => metrics.add('shareEvictions', 1),
+      lockMsOf: (groupId) => settings.of(groupId).lockMs,
+    };
+  }
+
+  answer(question: ShareQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
+    switch (question.step) {
+      case 'fetch':
+        return this.fetch(question, answer);
+      case 'stop':
+        this.fetches.get(question.fetchId)?.finish();
+        answer(null);
+        break;
+      case 'acknowledge':
+        this.each(question, answer, (share, { batches }, done) => share.acknowledge(question.memberId, batches, done));
+        break;
+      case 'giveBack':
+        this.each(question, answer, (share, { acquired }, done) => {
+          share.giveBack(question.memberId, acquired);
+          done(succeeded);
+        });
+        break;
+      case 'leave':
+        this.each(question, answer, (share, _item, done) => share.leave(question.memberId, done));
+        break;
+      case 'progress':
+        answer(question.items.map((item) => this.find(question.groupId, item)?.progress() ?? null));
+        break;
+      case 'opened':
+        answer(this.services.sessions.openedElsewhere(question.groupId, question.memberId));
+    }
+    return undefined;
+  }
+
+  tick(): void {
+    if (this.groups.size === 0) return;
+    const nowMs = this.clock.monotonicMs();
+    for (const share of this.all()) share.tick(nowMs);
+  }
+
+  close(): void {
+    for (const share of this.all()) share.end({ errorCode: errorCode.NOT_LEADER_OR_FOLLOWER, errorMessage: null });
+    this.calls?.close();
+  }
+
+  gauges(): Record<'shareSessions' | 'shareSessionPartitions' | 'shareFetches', number> {
+    const { size, partitionCount } = this.services.sessions;
+    return { shareSessions: size, shareSessionPartitions: partitionCount, shareFetches: this.fetches.size };
+  }
+
+  private all(): LedShare[] {
+    return [...this.groups.values()].flatMap((shares) => [...shares.values()]);
+  }
+
+  private find(groupId: string, { row, topicGeneration }: ShareItem): LedShare | undefined {
+    const share = this.groups.get(groupId)?.get(row);
+    return share?.partition.identity.topicGeneration === topicGeneration ? share : undefined;
+  }
+
+  private remove({ key, partition }: LedShare): void {
+    const shares = this.groups.get(key.groupId);
+    shares?.delete(partition.identity.row);
+    if (shares?.size === 0) this.groups.delete(key.groupId);
+  }
+
+  /** The first member after a time without any has the state read again. */
+  private open(groupId: string, item: ShareItem): LedShare | number {
+    const partition = this.replicas.find(item.row, item.topicGeneration);
+    if (typeof partition === 'number') return partition;
+    const known = this.groups.get(groupId)?.get(item.row);
+    if (known?.partition === partition && !known.isAbandoned) return known;
+    known?.end(notLoaded);
+    const share = new LedShare(
+      groupId,
+      partition,
+      this.host,
+      known?.partition === partition ? known.records : undefined,
+    );
+    const shares = this.groups.get(groupId) ?? new Map<number, LedShare>();
+    this.groups.set(groupId, shares.set(item.row, share));
+    share.start();
+    return share;
+  }
+
+  private fetch(question: ShareFetchQuestion, answer: (answer: unknown) => void): () => void {
+    const { fetchId, groupId, memberId, items, terms } = question;
+    const fetch = new WaitingFetch(memberId, terms, this.clock, (deliveries) => {
+      this.fetches.delete(fetchId);
+      answer(deliveries);
+    });
+    this.fetches.set(fetchId, fetch);
+    items.forEach((item, index) => {
+      const share = this.open(groupId, item);
+      if (typeof share === 'number') fetch.add(refusedDelivery(index, share));
+      else fetch.seats.push(new Seat(fetch, share, index));
+    });
+    fetch.begin();
+    return () => fetch.finish();
+  }
+
+  private each<Item extends ShareItem>(
+    { groupId, items }: { readonly groupId: string; readonly items: readonly Item[] },
+    answer: (outcomes: readonly ShareOutcome[]) => void,
+    act: (share: LedShare, item: Item, done: (outcome: ShareOutcome) => void) => void,
+  ): void {
+    const outcomes: ShareOutcome[] = new Array(items.length);
+    let left = items.length;
+    items.forEach((item, index) => {
+      const done = (outcome: ShareOutcome): void => {
+        outcomes[index] = outcome;
+        left -= 1;
+        if (left === 0) answer(outcomes);
+      };
+      const share = this.find(groupId, item);
+      if (share === undefined) done(notLoaded);
+      else act(share, item, done);
+    });
+  }
+}
+
+function brokerCalls({ start, environment, config, logIn, cluster }: ShardSharesOptions): BrokerCalls | undefined {
+  const { clock, connect, softwareVersion = 'unknown' } = environment;
+  const listener = config.fixed.interBrokerListenerName;
+  return (
+    connect && new BrokerCalls({ nodeId: start.nodeId, softwareVersion, clock, connect, logIn, listener, cluster })
+  );
+}
+
+function deadLetterWriter(options: ShardSharesOptions, calls: BrokerCalls | undefined): DeadLetterWriter {
+  const { start, environment, replicas, config, produce, forwarder } = options;
+  const { clock, checksum, decodeOverrides } = environment;
+  const { metadata } = replicas;
+  return new DeadLetterWriter({
+    ...{ nodeId: start.nodeId, shards: start.shards, clock, checksum, metadata, config, produce, calls },
+    overridesOf: (topicRow) => decodeOverrides(metadata.topics.configOf(topicRow)),
+    createTopic: (topic) => createInternalTopic(topic, forwarder),
+  });
+}

@@ -1,0 +1,91 @@
+import { configResourceType } from '../../metadata/config/codes.ts';
+import { durationSeconds } from '../../metadata/config/validators.ts';
+import type { ConfigValues } from '../../metadata/config/values.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
+import type { ShareSettings } from '../../share/settings.ts';
+import type { ResourceConfigTable } from '../resource-configs.ts';
+import type { ShardConfig } from '../shard-config.ts';
+
+/** From this level of share.version on there are dead letters (KIP-1191). */
+const deadLettersSince = 2;
+
+type Own = ReadonlyMap<string, string>;
+const none: Own = new Map();
+
+export interface SettingsSources {
+  readonly config: ShardConfig;
+  readonly resourceConfigs: ResourceConfigTable;
+  cluster(): ClusterView;
+}
+
+/** The settings of share groups, computed again when one of their sources has changed. */
+export class ShareSettingsTable {
+  private readonly sources: SettingsSources;
+  private known = new WeakMap<Own, ShareSettings>();
+  private values: ConfigValues | undefined;
+  private features: ClusterView['features'] | undefined;
+
+  constructor(sources: SettingsSources) {
+    this.sources = sources;
+  }
+
+  of(groupId: string): ShareSettings {
+    const { config, resourceConfigs, cluster } = this.sources;
+    const { values } = config.effective;
+    const { features } = cluster();
+    if (values !== this.values || features !== this.features) this.known = new WeakMap();
+    this.values = values;
+    this.features = features;
+    const own = resourceConfigs.ofType(configResourceType.group).get(groupId) ?? none;
+    let settings = this.known.get(own);
+    if (settings === undefined) {
+      settings = shareSettings(own, values, features.find(({ name }) => name === 'share.version')?.level ?? 0);
+      this.known.set(own, settings);
+    }
+    return settings;
+  }
+}
+
+/** A group's own values are limited to the broker's range, which may have changed since they were set. */
+export function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): ShareSettings {
+  const limited = (name: string, ofBroker: string, least: string, most: string): number => {
+    const text = own.get(name);
+    if (text === undefined) return broker.number(ofBroker);
+    return Math.min(Math.max(Number(text), broker.number(least)), broker.number(most));
+  };
+  const textOf = (name: string): string | undefined => own.get(name)?.trim();
+  const backoffMs = Number(own.get('millrace.share.retry.backoff.ms') ?? 0);
+  return {
+    lockMs: limited(
+      'share.record.lock.duration.ms',
+      'group.share.record.lock.duration.ms',
+      'group.share.min.record.lock.duration.ms',
+      'group.share.max.record.lock.duration.ms',
+    ),
+    deliveryLimit: limited(
+      'share.delivery.count.limit',
+      'group.share.delivery.count.limit',
+      'group.share.min.delivery.count.limit',
+      'group.share.max.delivery.count.limit',
+    ),
+    maxLocks: limited(
+      'share.partition.max.record.locks',
+      'group.share.partition.max.record.locks',
+      'group.share.min.partition.max.record.locks',
+      'group.share.max.partition.max.record.locks',
+    ),
+    mayRenew: textOf('share.renew.acknowledge.enable')?.toLowerCase() !== 'false',
+    readsCommitted: textOf('share.isolation.level') === 'read_committed',
+    reset: resetOf(textOf('share.auto.offset.reset') ?? 'latest'),
+    backoffMs,
+    backoffMaxMs: Math.max(backoffMs, Number(own.get('millrace.share.retry.backoff.max.ms') ?? 60_000)),
+    deadLetterTopic: (shareVersion >= deadLettersSince && textOf('errors.deadletterqueue.topic.name')) || null,
+    copiesDeadLetters: textOf('errors.deadletterqueue.copy.record.enable')?.toLowerCase() === 'true',
+  };
+}
+
+function resetOf(text: string): ShareSettings['reset'] {
+  if (text === 'earliest') return text;
+  const seconds = durationSeconds(text.replace('by_duration:', ''));
+  return seconds >= 0 ? seconds * 1000 : 'latest';
+}

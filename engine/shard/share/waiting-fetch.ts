@@ -1,0 +1,162 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import {
+  type Acquired,
+  acquiredCount,
+  type Delivery,
+  type FetchTerms,
+  type ShareOutcome,
+} from '../../protocol/share-calls.ts';
+import { emptyBytes } from '../../protocol/types.ts';
+
+/** A partition, as the fetches that wait for it see it. */
+export interface FetchSource {
+  /** Calls `Seat.settle` when the seat has got what there is for it now. */
+  offer(seat: Seat): void;
+  withdraw(seat: Seat): void;
+  readableBytes(): number;
+}
+
+/** The place of one fetch in the queue of one partition. */
+export class Seat {
+  readonly fetch: WaitingFetch;
+  readonly source: FetchSource;
+  private readonly index: number;
+  /** The lowest ticket is served first. -1: the seat is in no queue. */
+  ticket = -1;
+  /** The fetch waits for what the partition has now. */
+  isAsked = false;
+  private isServed = false;
+
+  constructor(fetch: WaitingFetch, source: FetchSource, index: number) {
+    this.fetch = fetch;
+    this.source = source;
+    this.index = index;
+  }
+
+  ask(): void {
+    if (this.isServed || this.isAsked) return;
+    this.isAsked = true;
+    this.fetch.askedCount += 1;
+    this.source.offer(this);
+  }
+
+  /** The partition has nothing more for now. `isOpen`: it would hand out records if it had any. */
+  settle(isOpen: boolean): void {
+    if (this.isAsked) this.fetch.askedCount -= 1;
+    this.isAsked = false;
+    this.fetch.settled(isOpen);
+  }
+
+  deliver(records: Uint8Array, acquired: readonly Acquired[]): void {
+    this.end({ index: this.index, errorCode: 0, errorMessage: null, records, acquired });
+  }
+
+  fail({ errorCode, errorMessage }: ShareOutcome): void {
+    this.end(refusedDelivery(this.index, errorCode, errorMessage));
+  }
+
+  private end(delivery: Delivery): void {
+    this.isServed = true;
+    this.source.withdraw(this);
+    this.fetch.add(delivery);
+    this.settle(false);
+  }
+}
+
+export function refusedDelivery(index: number, errorCode: number, errorMessage: string | null = null): Delivery {
+  return { index, errorCode, errorMessage, records: emptyBytes, acquired: [] };
+}
+
+/**
+ * The part of a ShareFetch that concerns one shard. It has a seat at each partition, and ends when one of them has
+ * served it and the others have added what they had.
+ */
+export class WaitingFetch {
+  readonly memberId: string;
+  readonly terms: FetchTerms;
+  readonly seats: Seat[] = [];
+  leftRecords: number;
+  leftBytes: number;
+  takesOneBatch: boolean;
+  askedCount = 0;
+  isOver = false;
+  private readonly deliveries: Delivery[] = [];
+  private readonly clock: Clock;
+  private readonly answer: (deliveries: readonly Delivery[]) => void;
+  private timer: Timer | undefined;
+  /** It is answered as soon as no partition is asked any more. */
+  private isDue: boolean;
+  /** `minBytes` no longer holds it back. */
+  private isReady: boolean;
+  private mustAskAgain = false;
+
+  constructor(memberId: string, terms: FetchTerms, clock: Clock, answer: (deliveries: readonly Delivery[]) => void) {
+    this.memberId = memberId;
+    this.terms = terms;
+    this.clock = clock;
+    this.answer = answer;
+    this.leftRecords = terms.maxRecords;
+    this.leftBytes = terms.maxBytes;
+    this.takesOneBatch = terms.takesOneBatch;
+    this.isDue = terms.waitMs <= 0;
+    this.isReady = terms.minBytes <= 1;
+  }
+
+  begin(): void {
+    this.askAll();
+    if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.terms.waitMs, () => this.timeUp());
+  }
+
+  get isFull(): boolean {
+    return this.leftRecords <= 0 || (this.leftBytes <= 0 && !this.takesOneBatch);
+  }
+
+  /** Whether it takes records now. */
+  wants(): boolean {
+    if (!this.isReady) {
+      const readable = this.seats.reduce((sum, { source }) => sum + source.readableBytes(), 0);
+      this.isReady = readable >= this.terms.minBytes;
+      this.mustAskAgain = this.isReady;
+    }
+    return this.isReady && !this.isFull;
+  }
+
+  add(delivery: Delivery): void {
+    this.deliveries.push(delivery);
+    this.leftRecords -= acquiredCount(delivery.acquired);
+    this.leftBytes -= delivery.records.length;
+    if (delivery.records.length > 0) this.takesOneBatch = false;
+    this.isDue = true;
+  }
+
+  settled(isOpen: boolean): void {
+    if (isOpen && this.terms.minBytes <= 0) this.isDue = true;
+    if (this.askedCount > 0 || !this.isDue) return;
+    if (this.mustAskAgain) this.askAll();
+    else this.finish();
+  }
+
+  /** Answers with what it has. */
+  finish(): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    this.timer?.cancel();
+    for (const seat of this.seats) seat.source.withdraw(seat);
+    this.answer(this.deliveries);
+  }
+
+  private timeUp(): void {
+    this.isDue = true;
+    this.mustAskAgain = !this.isReady;
+    this.isReady = true;
+    this.settled(false);
+  }
+
+  private askAll(): void {
+    this.mustAskAgain = false;
+    this.askedCount += 1;
+    for (const seat of this.seats) if (!this.isOver && !this.isFull) seat.ask();
+    this.askedCount -= 1;
+    this.settled(false);
+  }
+}

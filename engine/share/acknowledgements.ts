@@ -1,0 +1,72 @@
+import { errorCode } from '../protocol/errors.ts';
+import { type Acknowledgement, acknowledgeType, type ShareOutcome } from '../protocol/share-calls.ts';
+import { recordState, type Spans } from './spans.ts';
+
+/** Neighbouring records that are acknowledged in the same way. */
+export interface Run {
+  readonly first: number;
+  readonly last: number;
+  readonly type: number;
+}
+
+const wrongState = (errorMessage: string): ShareOutcome => ({
+  errorCode: errorCode.INVALID_RECORD_STATE,
+  errorMessage,
+});
+const notAcquired = wrongState('The offset cannot be acknowledged. The offset is not acquired.');
+
+/**
+ * What a member's batches ask for, or why all of them are refused. Changes nothing. As in Apache Kafka, records below
+ * the start offset count as acknowledged, whichever member finished them.
+ */
+export function checkAcknowledgements(
+  spans: Spans,
+  memberId: string,
+  batches: readonly Acknowledgement[],
+  mayRenew: boolean,
+): Run[] | ShareOutcome {
+  const runs: Run[] = [];
+  for (const batch of batches) {
+    if (batch.lastOffset < spans.start) continue;
+    if (spans.list.length === 0) {
+      return wrongState('Batch record not found. The request batch offsets are not found in the cache.');
+    }
+    if (batch.lastOffset >= spans.end) {
+      const which = batch.firstOffset >= spans.end ? 'first' : 'last';
+      const errorMessage = `Batch record not found. The ${which} offset in request is past acquired records.`;
+      return { errorCode: errorCode.INVALID_REQUEST, errorMessage };
+    }
+    const first = Math.max(batch.firstOffset, spans.start);
+    const before = runs.at(-1);
+    if (before?.last === first && before.type !== acknowledgeType.renew) return notAcquired;
+    const refusal = checkLocks(spans, memberId, first, batch.lastOffset);
+    if (refusal !== null) return refusal;
+    addRuns(runs, batch, first);
+  }
+  const isRefused = !mayRenew && runs.some(({ type }) => type === acknowledgeType.renew);
+  return isRefused ? wrongState('Renewing acquisition locks is not enabled for the group.') : runs;
+}
+
+function checkLocks(spans: Spans, memberId: string, first: number, last: number): ShareOutcome | null {
+  const { list } = spans;
+  for (let index = spans.indexOf(first); index < list.length && list[index]!.first <= last; index++) {
+    const span = list[index]!;
+    if (span.state !== recordState.acquired) return notAcquired;
+    if (span.memberId !== memberId) return wrongState('Member is not the owner of offset');
+  }
+  return null;
+}
+
+function addRuns(runs: Run[], { firstOffset, lastOffset, types }: Acknowledgement, from: number): void {
+  if (types.length === 1) {
+    runs.push({ first: from, last: lastOffset, type: types[0]! });
+    return;
+  }
+  let first = from;
+  for (let offset = from; offset <= lastOffset; offset++) {
+    const type = types[offset - firstOffset]!;
+    if (offset < lastOffset && types[offset + 1 - firstOffset] === type) continue;
+    runs.push({ first, last: offset, type });
+    first = offset + 1;
+  }
+}

@@ -1,0 +1,156 @@
+import type { Acquired } from '../protocol/share-calls.ts';
+import type { Batches } from './batches.ts';
+import { type Lot, recordState, type Span, type Spans, sizeOf } from './spans.ts';
+
+/** What one member asks of one partition. */
+export interface Demand {
+  readonly memberId: string;
+  readonly maxRecords: number;
+  readonly batchSize: number;
+  /** No more than `maxRecords`. Otherwise batches and lots are not divided to meet that number. */
+  readonly isStrict: boolean;
+  /** The bytes of the answer end before this offset. */
+  readonly upTo: number;
+}
+
+/** Chooses the records for one fetch and locks them: first those that came back, then new ones. */
+export class Acquisition {
+  private readonly spans: Spans;
+  private readonly demand: Demand;
+  private readonly batches: Batches;
+  private readonly deliveryLimit: number;
+  /** Records with this many failed deliveries are suspected of harming their consumers. */
+  private readonly suspectFrom: number;
+  private readonly dueMs: number;
+  private readonly locked: Span[] = [];
+  private leftCount: number;
+
+  constructor(spans: Spans, demand: Demand, batches: Batches, deliveryLimit: number, dueMs: number) {
+    this.spans = spans;
+    this.demand = demand;
+    this.batches = batches;
+    this.deliveryLimit = deliveryLimit;
+    this.suspectFrom = Math.max(2, Math.ceil(deliveryLimit / 2));
+    this.dueMs = dueMs;
+    this.leftCount = demand.maxRecords;
+  }
+
+  /** `room`: how many new records the limit of locks allows. */
+  run(room: number): Acquired[] {
+    const { spans, demand } = this;
+    const mayGoOn = spans.count(recordState.available) === 0 || this.takeKnown();
+    if (mayGoOn && this.leftCount > 0 && room > 0 && spans.end < demand.upTo) {
+      this.takeNew(spans.end, demand.upTo - 1, Math.min(this.leftCount, room));
+    }
+    return rangesOf(this.locked);
+  }
+
+  /** False: nothing may be added to the answer. */
+  private takeKnown(): boolean {
+    const { list } = this.spans;
+    const { upTo } = this.demand;
+    for (let index = 0; index < list.length && this.leftCount > 0; index++) {
+      const span = list[index]!;
+      if (span.first >= upTo) break;
+      if (span.state !== recordState.available) continue;
+      if (span.lot === null) this.takeNew(span.first, Math.min(span.last, upTo - 1), this.leftCount);
+      else if (!this.takeLot(index, span.lot)) return false;
+    }
+    return true;
+  }
+
+  /**
+   * Takes the available records of a lot. Suspects travel without other lots, in parts that halve with each delivery,
+   * and each has its last delivery alone. So a poisoned record takes no other with it. False: they were suspects.
+   */
+  private takeLot(from: number, lot: Lot): boolean {
+    const { list } = this.spans;
+    const { upTo, isStrict } = this.demand;
+    const available: Span[] = [];
+    for (let index = from; list[index]?.lot === lot && list[index]!.first < upTo; index++) {
+      if (list[index]!.state === recordState.available) available.push(list[index]!);
+    }
+    const suspect = available.find(({ deliveryCount }) => deliveryCount >= this.suspectFrom);
+    if (suspect !== undefined && this.locked.length > 0) return false;
+    let most = isStrict ? this.leftCount : Number.POSITIVE_INFINITY;
+    let taken = 0;
+    for (const span of available) {
+      const isLastDelivery = this.deliveryLimit > 2 && span.deliveryCount === this.deliveryLimit - 1;
+      if (isLastDelivery) most = 1;
+      if (span === suspect) {
+        const part = Math.floor(lot.size / 2 ** (span.deliveryCount - this.suspectFrom + 1));
+        most = Math.min(most, Math.max(1, part));
+      }
+      if (taken >= most) break;
+      this.spans.cut(Math.min(span.last + 1, upTo, span.first + most - taken));
+      taken += sizeOf(span);
+      this.lock(span);
+    }
+    return suspect === undefined;
+  }
+
+  /** Takes `count` records that were never delivered, and the rest of their last batch, but none beyond `limit`. */
+  private takeNew(first: number, limit: number, count: number): void {
+    const { spans, batches } = this;
+    const last = Math.min(limit, batches.roundUp(first + count - 1));
+    spans.extendTo(last);
+    if (this.demand.isStrict) {
+      const span = this.newLot(first, last);
+      spans.cut(Math.min(last + 1, first + count));
+      this.lock(span);
+      return;
+    }
+    const size = Math.max(1, this.demand.batchSize);
+    for (let from = first; from <= last; ) {
+      const index = batches.indexOf(batches.roundUp(from + size - 1) + 1);
+      const next = Math.min(last + 1, batches.firsts[index] ?? last + 1);
+      this.lock(this.newLot(from, next - 1));
+      from = next;
+    }
+  }
+
+  private newLot(first: number, last: number): Span {
+    const span = this.spans.between(first, last)[0]!;
+    span.lot = { size: sizeOf(span) };
+    return span;
+  }
+
+  /** Locks the records of a span, and archives those in hidden batches. */
+  private lock(span: Span): void {
+    const { spans, batches } = this;
+    const { first, last } = span;
+    for (let index = batches.indexOf(first); index < batches.length && batches.firsts[index]! <= last; index++) {
+      if (!batches.areHidden[index]) continue;
+      for (const hidden of spans.between(
+        Math.max(first, batches.firsts[index]!),
+        Math.min(last, batches.lasts[index]!),
+      )) {
+        spans.setState(hidden, recordState.archived);
+        hidden.isChanged = true;
+      }
+    }
+    for (const part of spans.between(first, last)) {
+      if (part.state !== recordState.available) continue;
+      spans.setState(part, recordState.acquired);
+      part.deliveryCount += 1;
+      part.memberId = this.demand.memberId;
+      part.dueMs = this.dueMs;
+      this.leftCount -= sizeOf(part);
+      this.locked.push(part);
+    }
+  }
+}
+
+/** Neighbours with the same lot and count become one range. */
+function rangesOf(locked: readonly Span[]): Acquired[] {
+  const ranges: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = [];
+  let before: Span | undefined;
+  for (const span of locked) {
+    const { first, last, deliveryCount, lot } = span;
+    const joins = before?.lot === lot && before.last + 1 === first && before.deliveryCount === deliveryCount;
+    if (joins) ranges.at(-1)!.lastOffset = last;
+    else ranges.push({ firstOffset: first, lastOffset: last, deliveryCount });
+    before = span;
+  }
+  return ranges;
+}

@@ -1,0 +1,97 @@
+import { type Compression, type CompressionCodec, compressionCodec } from '../base/codec.ts';
+import { batchHeaderBytes } from '../protocol/batch-layout.ts';
+import { deadLetterHeader } from '../protocol/dead-letter-headers.ts';
+import type { RecordHeader } from '../protocol/records/batch-builder.ts';
+import { batchCodec, batchIsControl, batchSizeBytes } from '../protocol/records/batch-view.ts';
+import { isOldBatch } from '../protocol/records/old-batches.ts';
+import { RecordCursor } from '../protocol/records/record-cursor.ts';
+import { readOldRecords } from '../protocol/records/upgrade-old-batch.ts';
+import { decodeUtf8 } from '../protocol/utf8.ts';
+import { utf8 } from '../protocol/utf8-bytes.ts';
+import type { GivenUp } from './share-partition.ts';
+
+/** A shard inflates no more than this to copy a record. */
+const mostInflatedBytes = 32 * 1024 * 1024;
+const ownHeaders: ReadonlySet<string> = new Set(Object.values(deadLetterHeader));
+
+/** A dead letter, or the record that it copies. */
+export interface Letter {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers: readonly RecordHeader[];
+}
+
+export interface Origin {
+  readonly groupId: string;
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** The most that a letter takes in a batch. */
+export function letterBytes({ key, value, headers }: Letter): number {
+  const ofHeaders = headers.reduce((sum, header) => sum + 10 + header.key.length + (header.value?.length ?? 0), 0);
+  return 26 + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
+}
+
+/**
+ * The dead letter of one record, with the headers and texts of KIP-1191. It includes `record` if that fits into
+ * `maxBytes`; otherwise the headers say where the record is.
+ */
+export function deadLetter(
+  origin: Origin,
+  offset: number,
+  of: GivenUp,
+  record: Letter | undefined,
+  maxBytes: number,
+): Letter {
+  const texts = [
+    [deadLetterHeader.topic, origin.topic],
+    [deadLetterHeader.partition, origin.partition],
+    [deadLetterHeader.offset, offset],
+    [deadLetterHeader.group, origin.groupId],
+    [deadLetterHeader.deliveryCount, of.deliveryCount],
+    [
+      deadLetterHeader.message,
+      of.isRejected ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.',
+    ],
+  ] as const;
+  const headers = texts.map(([key, value]) => ({ key: utf8(key), value: utf8(String(value)) }));
+  const bare = { key: null, value: null, headers };
+  if (record === undefined) return bare;
+  const kept = record.headers.filter(({ key }) => !ownHeaders.has(decodeUtf8(key, 0, key.length)));
+  const whole = { key: record.key, value: record.value, headers: [...headers, ...kept] };
+  return letterBytes(whole) <= maxBytes ? whole : bare;
+}
+
+/** The wanted records of the batch at `at`, by offset. Throws if the batch cannot be inflated. */
+export function recordsIn(
+  bytes: Uint8Array,
+  at: number,
+  compression: Compression,
+  isWanted: (offset: number) => boolean,
+): Map<number, Letter> {
+  const found = new Map<number, Letter>();
+  if (isOldBatch(bytes, at)) {
+    for (const { offset, key, value } of readOldRecords(bytes, at, compression, mostInflatedBytes)) {
+      if (isWanted(offset)) found.set(offset, { key, value, headers: [] });
+    }
+    return found;
+  }
+  if (batchIsControl(bytes, at)) return found;
+  const cursor = new RecordCursor();
+  const codec = batchCodec(bytes, at) as CompressionCodec;
+  const deflated = bytes.subarray(at + batchHeaderBytes, at + batchSizeBytes(bytes, at));
+  if (codec === compressionCodec.none) cursor.openBatch(bytes, at);
+  else cursor.openInflated(bytes, at, compression.decompress(codec, deflated, mostInflatedBytes));
+  const field = (from: number, length: number): Uint8Array => cursor.bytes.subarray(from, from + length);
+  while (cursor.next()) {
+    if (!isWanted(cursor.offset)) continue;
+    const headers: RecordHeader[] = [];
+    while (cursor.nextHeader()) {
+      const value = cursor.headerValueLength < 0 ? null : field(cursor.headerValueAt, cursor.headerValueLength);
+      headers.push({ key: field(cursor.headerKeyAt, cursor.headerKeyLength), value });
+    }
+    found.set(cursor.offset, { key: cursor.copyKey(), value: cursor.copyValue(), headers });
+  }
+  return found;
+}

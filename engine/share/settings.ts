@@ -1,0 +1,21 @@
+/** The configuration of a share group, as the leaders of its partitions use it. */
+export interface ShareSettings {
+  readonly lockMs: number;
+  readonly deliveryLimit: number;
+  readonly maxLocks: number;
+  readonly mayRenew: boolean;
+  readonly readsCommitted: boolean;
+  /** Where a partition without state begins: at one of its ends, or this many milliseconds ago. */
+  readonly reset: 'earliest' | 'latest' | number;
+  /** The pause after the first failed delivery; 0 for none. */
+  readonly backoffMs: number;
+  readonly backoffMaxMs: number;
+  /** Null: records that are given up are only archived. */
+  readonly deadLetterTopic: string | null;
+  readonly copiesDeadLetters: boolean;
+}
+
+/** The pause doubles with each delivery that failed. */
+export function pauseMs({ backoffMs, backoffMaxMs }: ShareSettings, deliveryCount: number): number {
+  return deliveryCount === 0 ? 0 : Math.min(backoffMs * 2 ** (deliveryCount - 1), backoffMaxMs);
+}

@@ -1,0 +1,306 @@
+import {
+  type Acknowledgement,
+  type Acquired,
+  acknowledgeType,
+  type ShareOutcome,
+  succeeded,
+} from '../protocol/share-calls.ts';
+import type { ShareProgress } from '../protocol/share-progress.ts';
+import type { StateBatch } from '../protocol/share-state.ts';
+import { checkAcknowledgements } from './acknowledgements.ts';
+import { Acquisition, type Demand } from './acquisition.ts';
+import type { Batches } from './batches.ts';
+import { pauseMs, type ShareSettings } from './settings.ts';
+import { isDone, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
+
+/**
+ * With pauses the start offset stands still for long, so finished records above it do not count as locks. This many
+ * offsets at most are tracked then: their stored state must fit into one record.
+ */
+const mostOffsetsWithPauses = 40_000;
+
+/** What the share coordinator has yet to be told. */
+export interface Changes {
+  readonly startOffset: number;
+  readonly deliveryCompleteCount: number;
+  readonly stateBatches: readonly StateBatch[];
+}
+
+/** Records whose dead letters are due. */
+export interface GivenUp {
+  readonly first: number;
+  readonly last: number;
+  readonly deliveryCount: number;
+  readonly isRejected: boolean;
+}
+
+/**
+ * The records of one partition as one share group sees them (KIP-932). A change holds at once and is never taken back;
+ * its caller stores `takeChanges` before it tells a member. Locks are not stored, so another leader begins without.
+ */
+export class SharePartition {
+  /** Monotonic: `expire` has nothing to do before this time. */
+  nextDueMs = Number.POSITIVE_INFINITY;
+  /** `takeChanges` has something new. */
+  hasChanges = false;
+  private readonly spans: Spans;
+  private readonly settings: () => ShareSettings;
+
+  constructor(startOffset: number, settings: () => ShareSettings) {
+    this.spans = new Spans(startOffset);
+    this.settings = settings;
+  }
+
+  /** Takes over the stored state. Pauses begin anew, unless `earlier`, a predecessor in memory, knows their ends. */
+  restore(batches: readonly StateBatch[], nowMs: number, earlier?: SharePartition): void {
+    const { spans } = this;
+    for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
+      spans.extendTo(lastOffset);
+      for (const span of spans.between(firstOffset, lastOffset)) {
+        span.deliveryCount = deliveryCount;
+        span.lot = { size: sizeOf(span) };
+        if (deliveryState === recordState.archiving) {
+          span.isRejected = deliveryCount < this.settings().deliveryLimit;
+          spans.setState(span, recordState.deadLetter);
+        } else if (deliveryState === recordState.acknowledged || deliveryState === recordState.archived) {
+          spans.setState(span, deliveryState);
+        } else this.comeBack(span, earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount), nowMs);
+      }
+    }
+    spans.trim();
+  }
+
+  get startOffset(): number {
+    return this.spans.start;
+  }
+
+  /** The first offset that was never handed out. */
+  get endOffset(): number {
+    return this.spans.end;
+  }
+
+  count(state: RecordState): number {
+    return this.spans.count(state);
+  }
+
+  /** The lowest offset that a member can get; -1 while the limit of locks is reached. */
+  nextOffset(): number {
+    const { spans } = this;
+    if (spans.count(recordState.available) === 0) return this.room() > 0 ? spans.end : -1;
+    return spans.list.find(({ state }) => state === recordState.available)!.first;
+  }
+
+  /** `batches` begin at `nextOffset` or before. */
+  acquire(demand: Demand, batches: Batches, nowMs: number): Acquired[] {
+    const { spans } = this;
+    const { deliveryLimit, lockMs } = this.settings();
+    if (spans.count(recordState.available) > 0) this.applyLimit(deliveryLimit);
+    const archivedBefore = spans.count(recordState.archived);
+    const acquired = new Acquisition(spans, demand, batches, deliveryLimit, nowMs + lockMs).run(this.room());
+    if (acquired.length > 0) this.dueAt(nowMs + lockMs);
+    if (spans.count(recordState.archived) > archivedBefore) this.hasChanges = true;
+    spans.trim();
+    return acquired;
+  }
+
+  /** The log has nothing to deliver from `first` up to `upTo`. Locked records there stay with their members. */
+  skip(first: number, upTo: number): void {
+    const { spans } = this;
+    spans.extendTo(upTo - 1);
+    for (const span of spans.between(first, upTo - 1)) {
+      if (span.state === recordState.available || span.state === recordState.paused) {
+        this.change(span, recordState.archived);
+      }
+    }
+    spans.trim();
+  }
+
+  /** Carries out all batches or none. `counted` is told each type with its number of records. */
+  acknowledge(
+    memberId: string,
+    batches: readonly Acknowledgement[],
+    nowMs: number,
+    counted: (type: number, count: number) => void,
+  ): ShareOutcome {
+    const { spans } = this;
+    const { mayRenew, lockMs } = this.settings();
+    const runs = checkAcknowledgements(spans, memberId, batches, mayRenew);
+    if (!Array.isArray(runs)) return runs;
+    for (const { first, last, type } of runs) {
+      counted(type, last - first + 1);
+      for (const span of spans.between(first, last)) {
+        if (type === acknowledgeType.accept) this.change(span, recordState.acknowledged);
+        else if (type === acknowledgeType.release) this.release(span, nowMs);
+        else if (type === acknowledgeType.reject) this.giveUp(span, true);
+        else if (type === acknowledgeType.gap) this.change(span, recordState.archived);
+        else span.dueMs = this.dueAt(nowMs + lockMs);
+      }
+    }
+    spans.trim();
+    return succeeded;
+  }
+
+  /** Releases all records of a member. */
+  releaseAll(memberId: string, nowMs: number): void {
+    for (const span of this.spans.list) if (isLockedBy(span, memberId)) this.release(span, nowMs);
+    this.spans.trim();
+  }
+
+  /** The member never got these records, so their delivery does not count. */
+  giveBack(memberId: string, acquired: readonly Acquired[]): void {
+    for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
+      for (const span of this.spans.between(firstOffset, lastOffset)) {
+        if (!isLockedBy(span, memberId) || span.deliveryCount !== deliveryCount) continue;
+        span.deliveryCount -= 1;
+        this.spans.setState(span, recordState.available);
+      }
+    }
+  }
+
+  /** Ends the locks and pauses that are due. Returns the number of records whose locks ran out. */
+  expire(nowMs: number): number {
+    let count = 0;
+    this.nextDueMs = Number.POSITIVE_INFINITY;
+    for (const span of this.spans.list) {
+      if (span.state !== recordState.acquired && span.state !== recordState.paused) continue;
+      if (span.dueMs > nowMs) this.dueAt(span.dueMs);
+      else if (span.state === recordState.paused) this.spans.setState(span, recordState.available);
+      else {
+        count += sizeOf(span);
+        this.release(span, nowMs);
+      }
+    }
+    this.spans.trim();
+    return count;
+  }
+
+  /** The changes since the last call. Call `stored` or `notStored` before the next one. */
+  takeChanges(): Changes {
+    const { spans } = this;
+    spans.joinDone();
+    const stateBatches: StateBatch[] = [];
+    for (const span of spans.list) {
+      if (span.isChanged) stateBatches.push(storedForm(span));
+      span.isChanged = false;
+    }
+    this.hasChanges = false;
+    return { startOffset: spans.start, deliveryCompleteCount: spans.doneCount, stateBatches };
+  }
+
+  stored(): void {
+    const { spans } = this;
+    if (spans.count(recordState.archiving) === 0) return;
+    for (const span of spans.list) {
+      if (span.state === recordState.archiving && !span.isChanged) spans.setState(span, recordState.deadLetter);
+    }
+  }
+
+  /** The next changes include everything that the last ones may have had. */
+  notStored(): void {
+    for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span).deliveryCount > 0;
+    this.hasChanges = true;
+  }
+
+  /** The records whose dead letters are to be written, by rising offset. */
+  deadLetters(): GivenUp[] {
+    return this.spans.list.filter(({ state }) => state === recordState.deadLetter).map((span) => ({ ...span }));
+  }
+
+  /** The dead letters of these records are written. */
+  archive(first: number, last: number): void {
+    for (const span of this.spans.between(first, last)) {
+      if (span.state === recordState.deadLetter) this.change(span, recordState.archived);
+    }
+    this.spans.trim();
+  }
+
+  progress(): Omit<ShareProgress, 'deadLetterProblem'> {
+    const { spans } = this;
+    const deliveries: number[] = [];
+    const locks = new Map<string, number>();
+    for (const span of spans.list) {
+      if (isDone(span)) continue;
+      while (deliveries.length <= span.deliveryCount) deliveries.push(0);
+      deliveries[span.deliveryCount]! += sizeOf(span);
+      if (span.state === recordState.acquired) locks.set(span.memberId, (locks.get(span.memberId) ?? 0) + sizeOf(span));
+    }
+    return {
+      startOffset: spans.start,
+      endOffset: spans.end,
+      lockedCount: spans.count(recordState.acquired),
+      waitingCount: spans.count(recordState.available),
+      pausedCount: spans.count(recordState.paused),
+      deadLetterCount: spans.count(recordState.archiving) + spans.count(recordState.deadLetter),
+      doneCount: spans.doneCount,
+      deliveries,
+      members: Array.from(locks, ([memberId, lockedCount]) => ({ memberId, lockedCount })),
+    };
+  }
+
+  /** How many new records may be handed out. As in Apache Kafka, every offset from the start on counts as a lock. */
+  private room(): number {
+    const { start, end, doneCount } = this.spans;
+    const { maxLocks, backoffMs } = this.settings();
+    const room = maxLocks - (end - start);
+    return backoffMs === 0 ? room : Math.min(room + doneCount, mostOffsetsWithPauses - (end - start));
+  }
+
+  /** The limit may have been lowered since the records came back. */
+  private applyLimit(deliveryLimit: number): void {
+    for (const span of this.spans.list) {
+      if (span.state === recordState.available && span.deliveryCount >= deliveryLimit) this.giveUp(span, false);
+    }
+  }
+
+  private release(span: Span, nowMs: number): void {
+    const settings = this.settings();
+    if (span.deliveryCount >= settings.deliveryLimit) {
+      this.giveUp(span, false);
+      return;
+    }
+    this.change(span, recordState.available);
+    this.comeBack(span, nowMs + pauseMs(settings, span.deliveryCount), nowMs);
+  }
+
+  private comeBack(span: Span, atMs: number, nowMs: number): void {
+    if (atMs <= nowMs) return;
+    this.spans.setState(span, recordState.paused);
+    span.dueMs = this.dueAt(atMs);
+  }
+
+  private giveUp(span: Span, isRejected: boolean): void {
+    span.isRejected = isRejected;
+    this.change(span, this.settings().deadLetterTopic === null ? recordState.archived : recordState.archiving);
+  }
+
+  private change(span: Span, state: RecordState): void {
+    this.spans.setState(span, state);
+    span.isChanged = true;
+    this.hasChanges = true;
+  }
+
+  private dueAt(atMs: number): number {
+    this.nextDueMs = Math.min(this.nextDueMs, atMs);
+    return atMs;
+  }
+
+  /** When the last pause among these records ends; undefined if they are not the ones that came back here. */
+  private pauseEndOf({ first, last, deliveryCount }: Span): number | undefined {
+    const known = this.spans.between(first, last);
+    if (known.length === 0 || known.some((span) => span.deliveryCount !== deliveryCount)) return undefined;
+    return known.reduce((end, { state, dueMs }) => (state === recordState.paused ? Math.max(end, dueMs) : end), 0);
+  }
+}
+
+function isLockedBy(span: Span, memberId: string): boolean {
+  return span.state === recordState.acquired && span.memberId === memberId;
+}
+
+/** A locked record is stored as it was before its lock. */
+function storedForm({ first, last, state, deliveryCount }: Span): StateBatch {
+  const isLocked = state === recordState.acquired;
+  let deliveryState: number = state;
+  if (isLocked || state === recordState.paused) deliveryState = recordState.available;
+  else if (state === recordState.deadLetter) deliveryState = recordState.archiving;
+  return { firstOffset: first, lastOffset: last, deliveryState, deliveryCount: deliveryCount - (isLocked ? 1 : 0) };
+}

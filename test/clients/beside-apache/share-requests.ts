@@ -1,0 +1,222 @@
+/** ShareFetch and ShareAcknowledge, sent to both brokers: the answers are to be the same. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorName } from '#engine/protocol/errors.ts';
+import type { ShareFetchResponse } from '#engine/protocol/generated/share-fetch-response.js';
+import { acknowledgeType } from '#engine/protocol/share-calls.ts';
+import { connect } from '../../../client/client.ts';
+import { setShareGroupOffsets } from '../../../client/share-groups.ts';
+import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { NodeClient } from '../../support/clients/calls.ts';
+import { informed } from '../../support/clients/quorum-calls.ts';
+import { RawProducer } from '../../support/clients/raw-producer.ts';
+import { type Batch, rangesOf, ShareMember } from '../../support/clients/share-member.ts';
+import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
+import { patienceMs, until } from '../../support/nodes/until.ts';
+import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { nodes } from './pair.ts';
+
+const { gap, accept, release, reject, renew } = acknowledgeType;
+const patient = { maxWaitMs: patienceMs / 2 };
+
+interface Side {
+  readonly node: NodeClient;
+  readonly members: readonly ShareMember[];
+}
+
+/** A topic and a group of one name, with three members that have their sessions. Ours comes first. */
+function prepare(t: TestContext, name: string, configs: Record<string, string> = {}): Promise<Side[]> {
+  const sides = [nodes.ours, nodes.theirs].map(async ({ port, bootstrap }) => {
+    await using client = await connect({ bootstrap });
+    await client.admin.createTopic({ name, partitions: 1 });
+    const node = await NodeClient.connect(port, t);
+    const changes = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
+    await node.wire.call(apiKey.IncrementalAlterConfigs, 1, {
+      resources: [{ resourceType: 32, resourceName: name, configs: changes }],
+    });
+    await informed([port]);
+    await until(async () => (await node.produce(name)).errorCode === 0);
+    await setShareGroupOffsets(client, name, [{ topic: name, partition: 0, offset: 0 }]);
+    const { topicId } = (await node.metadata(name)).topics[0]!;
+    const members: ShareMember[] = [];
+    for (const memberId of ['a', 'b', 'c']) {
+      const { wire } = await NodeClient.connect(port, t);
+      members.push(new ShareMember(wire.call.bind(wire), name, memberId, topicId));
+    }
+    assert.equal(await members[0]!.take(patient), '0-0x1');
+    for (const member of members.slice(1)) await member.fetch({ maxRecords: 0 });
+    return { node, members };
+  });
+  return Promise.all(sides);
+}
+
+async function same<Answer>(
+  sides: readonly Side[],
+  ask: (side: Side) => Promise<Answer>,
+  what: string,
+): Promise<Answer> {
+  const [ours, theirs] = await Promise.all(sides.map(ask));
+  assert.deepEqual(ours, theirs, `${what}: ${JSON.stringify(ours)}, and Apache Kafka ${JSON.stringify(theirs)}`);
+  return ours!;
+}
+
+/** Apache Kafka leaves out the texts of some errors. */
+function summary({ errorCode, acquisitionLockTimeoutMs, responses }: ShareFetchResponse): unknown {
+  const partitions = responses.flatMap((topic) => topic.partitions);
+  const told = partitions.map((one) => `${one.partitionIndex} ${rangesOf(one)} ${errorName(one.acknowledgeErrorCode)}`);
+  return [errorName(errorCode), acquisitionLockTimeoutMs, told.sort()];
+}
+
+test('share requests that are wrong are refused as by Apache Kafka', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const sides = await prepare(t, 'wrong');
+  const unknown = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAw', partitions: [{ partitionIndex: 0 }] }];
+  const ofRequests: object[] = [
+    { groupId: null },
+    { memberId: '' },
+    { memberId: 'x'.repeat(37) },
+    { memberId: 'stranger' },
+    { memberId: 'stranger', shareSessionEpoch: -1 },
+    { memberId: 'stranger', shareSessionEpoch: 0, topics: unknown },
+    { memberId: 'stranger', shareSessionEpoch: 1, topics: unknown },
+    { shareSessionEpoch: 99 },
+    { shareSessionEpoch: -2 },
+    { shareSessionEpoch: 1, isRenewAck: true },
+  ];
+  for (const fields of ofRequests) {
+    const all = { shareSessionEpoch: 1, ...fields };
+    await same(sides, async ({ members }) => summary(await members[1]!.fetch(all)), JSON.stringify(fields));
+    const codes = async ({ members }: Side) => {
+      const { errorCode, responses } = await members[2]!.acknowledge({}, all);
+      return [errorCode, responses.map(({ partitions }) => partitions[0]!.errorCode)];
+    };
+    await same(sides, codes, `acknowledging with ${JSON.stringify(fields)}`);
+  }
+  const ofBatches: Batch[][] = [
+    [[1, 0, accept]],
+    [[0, 0]],
+    [[0, 0, 5]],
+    [[0, 0, -1]],
+    [[0, 0, renew]],
+    [[0, 2, accept, accept]],
+    [[0, 1, accept]],
+    [[5, 6, accept]],
+    [[-2, 0, accept]],
+    [
+      [0, 0, accept],
+      [0, 0, accept],
+    ],
+  ];
+  for (const batches of ofBatches) {
+    const ask = async ({ members }: Side) => summary(await members[0]!.fetch({ maxRecords: 0 }, { 0: batches }));
+    await same(sides, ask, JSON.stringify(batches));
+  }
+  await same(
+    sides,
+    async ({ members }) => summary(await members[0]!.fetch({ maxRecords: 0 }, { 7: [[0, 0, accept]] })),
+    '7',
+  );
+  const opening = { shareSessionEpoch: 0 };
+  await same(
+    sides,
+    async ({ members }) => summary(await members[0]!.fetch(opening, { 0: [[0, 0, accept]] })),
+    'opening',
+  );
+});
+
+test('a share group that reads committed records gets none of an open or aborted transaction', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const sides = await prepare(t, 'committed', { 'share.isolation.level': 'read_committed' });
+  for (const [index, { bootstrap }] of [nodes.ours, nodes.theirs].entries()) {
+    await using client = await connect({ bootstrap });
+    const member = sides[index]!.members[0]!;
+    for (const isCommitted of [false, true]) {
+      const producer = new RawProducer(client, `share-${isCommitted}`, 'committed');
+      const identity = await producer.init();
+      await producer.write(identity, 0, 0);
+      assert.equal(await member.take(), '');
+      await producer.end(identity, isCommitted);
+      assert.equal(await member.take(patient), isCommitted ? '3-4x1' : '2-2x1');
+    }
+  }
+});
+
+test('random steps of three members lock the same records as in Apache Kafka', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (let seed = 1; seed <= byLength(2, 40); seed++) {
+    const random = new SeededRandom(seed);
+    const name = `steps-${seed}`;
+    const sides = await prepare(t, name, { 'share.delivery.count.limit': String(2 + random.below(6)) });
+    const held: number[][] = [[0], [], []];
+    const steps: string[] = [];
+    for (let step = 0; step < byLength(60, 200); step++) {
+      const index = random.below(3);
+      const what = random.below(20);
+      if (what < 3) {
+        const count = 1 + random.below(12);
+        steps.push(`produce ${count}`);
+        await Promise.all(sides.map(({ node }) => node.produce(name, 0, { count })));
+      } else if (what < 10) held[index]!.push(...(await fetchOnBoth(sides, index, random, steps)));
+      else if (what < 19) await acknowledgeOnBoth(sides, index, held, random, steps);
+      else if (isLongRun) {
+        steps.push(`${index} closes`);
+        for (const { members } of sides)
+          await members[index]!.close().then(() => members[index]!.fetch({ maxRecords: 0 }));
+        held[index] = [];
+        // Apache Kafka answers before it has released the records.
+        await sleep(300);
+      }
+    }
+  }
+});
+
+/** Returns the offsets that were locked. */
+async function fetchOnBoth(
+  sides: readonly Side[],
+  index: number,
+  random: SeededRandom,
+  steps: string[],
+): Promise<number[]> {
+  const fields = {
+    maxRecords: 1 + random.below(20),
+    batchSize: 1 + random.below(15),
+    shareAcquireMode: random.below(2),
+  };
+  const [ours, theirs] = sides.map(({ members }) => members[index]!);
+  const ranges = await ours!.take(fields);
+  steps.push(`${index} fetches ${JSON.stringify(fields)}: ${ranges}`);
+  const expected = await theirs!.take(ranges === '' ? fields : { ...fields, ...patient });
+  assert.equal(ranges, expected, `${steps.join('\n')}, and Apache Kafka ${expected}`);
+  return [...ranges.matchAll(/(\d+)-(\d+)/g)].flatMap(([, first, last]) => {
+    return Array.from({ length: +last! - +first! + 1 }, (_, at) => +first! + at);
+  });
+}
+
+async function acknowledgeOnBoth(
+  sides: readonly Side[],
+  index: number,
+  held: number[][],
+  random: SeededRandom,
+  steps: string[],
+) {
+  const offsets = held[random.oneIn(10) ? random.below(3) : index]!.toSorted((a, b) => a - b);
+  const typeOf = (): number =>
+    [gap, accept, reject, release, release, release, release, release, renew][random.below(9)]!;
+  const batches: Batch[] = [];
+  for (let at = random.oneIn(2) ? 0 : random.below(offsets.length); at < offsets.length && batches.length < 3; at++) {
+    const first = offsets[at]!;
+    while (offsets[at + 1] === offsets[at]! + 1 && !random.oneIn(12)) at++;
+    const last = offsets[at]! + (random.oneIn(15) ? 1 : 0);
+    batches.push([first, last, ...Array.from({ length: random.oneIn(3) ? last - first + 1 : 1 }, typeOf)]);
+  }
+  if (batches.length === 0) return;
+  steps.push(`${index} acknowledges ${JSON.stringify(batches)}`);
+  if ((await same(sides, ({ members }) => members[index]!.settle(...batches), steps.join('\n'))) !== 'NONE') return;
+  const stays = (offset: number): boolean =>
+    batches.every(
+      ([first, last, ...types]) => offset < first || offset > last || (types[offset - first] ?? types[0]) === renew,
+    );
+  held[index] = held[index]!.filter(stays);
+}

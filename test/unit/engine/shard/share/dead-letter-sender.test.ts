@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { acknowledgeType } from '#engine/protocol/share-calls.ts';
+import { utf8 } from '#engine/protocol/utf8-bytes.ts';
+import { recordsIn } from '#engine/share/dead-letters.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
+import { queue, ShareWorld } from '../../../../support/worlds/share-world.ts';
+
+const { accept, release, reject } = acknowledgeType;
+const waiting = { maxWaitMs: 500 };
+const topic = 'dlq.jobs';
+const enabled = { 'errors.deadletterqueue.group.enable': 'true' };
+const bare = { 'errors.deadletterqueue.topic.name': topic, 'share.delivery.count.limit': '2' };
+const copying = { ...bare, 'errors.deadletterqueue.copy.record.enable': 'true' };
+
+const text = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString();
+
+async function lettersIn(world: ShareWorld, partition = 0): Promise<Record<string, string | null>[]> {
+  const letters = splitBatches(await world.read(topic, partition)).flatMap((batch) => {
+    return [...recordsIn(batch, 0, compression, () => true).values()];
+  });
+  return letters.map(({ key, value, headers }) => ({
+    key: text(key),
+    value: text(value),
+    ...Object.fromEntries(headers.map((one) => [text(one.key)!.replace('__dlq.errors.', ''), text(one.value)])),
+  }));
+}
+
+function batchOf(world: ShareWorld, values: readonly string[]): BatchBuilder {
+  const builder = new BatchBuilder();
+  const headers = [
+    { key: utf8('trace'), value: utf8('t') },
+    { key: utf8('__dlq.errors.offset'), value: utf8('99') },
+  ];
+  for (const value of values) builder.append(world.group.clock.wallMs(), utf8('k'), utf8(value), headers);
+  return builder;
+}
+
+test('rejected records and those without deliveries left become dead letters, on whichever shard', async () => {
+  const world = await ShareWorld.start({ shards: 2, partitions: 2, configs: bare });
+  world.createTopic(topic, enabled);
+  const member = world.member('a');
+  await member.fetch();
+  for (const partition of [0, 1]) await world.produce(3, partition);
+  await member.fetch();
+  await member.acknowledge({ 0: [[0, 2, reject, accept, release]], 1: [[0, 2, accept, reject, accept]] });
+  assert.equal(await member.take(), '2-2x2');
+  await world.pass(30_000);
+  const common = { key: null, value: null, topic: 'jobs', group: 'workers' };
+  const rejected = { ...common, 'delivery.count': '1', message: 'Offset rejected by client.' };
+  const exhausted = { ...common, 'delivery.count': '2', message: 'Offset delivery count exceeded the threshold.' };
+  assert.deepEqual(
+    (await lettersIn(world)).sort((a, b) => Number(a.offset) - Number(b.offset)),
+    [
+      { ...rejected, partition: '0', offset: '0' },
+      { ...rejected, partition: '1', offset: '1' },
+      { ...exhausted, partition: '0', offset: '2' },
+    ],
+  );
+  assert.equal((await world.stored()).startOffset, 3);
+});
+
+test('a dead letter copies its record, also from a compressed batch, unless the topic has no room for it', async () => {
+  const world = await ShareWorld.start({ configs: copying });
+  world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
+  await world.produce(
+    await batchOf(world, ['one', 'two']).buildCompressed(checksum, compression, compressionCodec.gzip),
+  );
+  await world.produce(batchOf(world, ['x'.repeat(1000), ...'abcdefgh']).build(checksum));
+  const member = world.member('a');
+  await member.take(waiting);
+  await member.settle([0, 0, accept], [1, 10, reject]);
+  const letters = await lettersIn(world);
+  assert.deepEqual(
+    letters.map(({ value }) => value),
+    ['two', null, ...'abcdefgh'],
+  );
+  assert.deepEqual([letters[0]!.key, letters[0]!.trace, letters[0]!.offset], ['k', 't', '1']);
+});
+
+test('dead letters wait for their topic however long, through a change of leader and the loss of their records', async () => {
+  const world = await ShareWorld.start({ configs: copying });
+  await world.produce(batchOf(world, ['one', 'two']).build(checksum));
+  const member = world.member('a');
+  await member.take(waiting);
+  assert.equal(await member.settle([0, 1, reject]), 'NONE');
+  await world.pass(3_600_000);
+  const { deadLetterCount, deadLetterProblem } = (await world.progress())!;
+  assert.equal(deadLetterCount, 2);
+  assert.match(deadLetterProblem!, /the topic dlq.jobs does not exist/);
+  const topics = [{ name: queue.name, partitions: [{ partitionIndex: 0, offset: 1n }] }];
+  await world.call(apiKey.DeleteRecords, 2, { topics, timeoutMs: 1000 });
+  await world.lead(queue.name, 2, 1);
+  await world.lead(queue.name, 1, 2);
+  assert.equal(await member.take(), '');
+  world.createTopic(topic, enabled);
+  await world.pass(5_000);
+  assert.deepEqual(
+    (await lettersIn(world)).map(({ offset, value }) => `${offset} ${value}`),
+    ['0 null', '1 two'],
+  );
+  assert.equal((await world.stored()).startOffset, 2);
+});
+
+test('a topic that has not agreed gets no dead letters, and they are archived when the group names no topic', async () => {
+  const world = await ShareWorld.start();
+  world.createTopic(topic, {});
+  await world.produce(1);
+  const member = world.member('a');
+  await member.take(waiting);
+  await world.configure(bare);
+  await member.settle([0, 0, reject]);
+  const problems = { [topic]: /does not have errors.dead/, jobs: /does not begin with dlq\./, __x: /internal topic/ };
+  for (const [name, problem] of Object.entries(problems)) {
+    await world.configure({ 'errors.deadletterqueue.topic.name': name });
+    await world.pass(5_000);
+    assert.match((await world.progress())!.deadLetterProblem!, problem);
+  }
+  await world.configure({});
+  await world.pass(5_000);
+  assert.deepEqual(await lettersIn(world), []);
+  assert.equal((await world.stored()).startOffset, 1);
+});

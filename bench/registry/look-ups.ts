@@ -12,13 +12,13 @@ const schemas = 200;
 const fields = 20;
 
 /** A record schema of some 1 KB. */
-function schemaOf(index: number): string {
+export function schemaOf(index: number): string {
   const names = Array.from({ length: fields }, (_, field) => `field_${field}`);
   const described = names.map((name) => ({ name, type: ['null', 'string'], default: null }));
   return JSON.stringify({ type: 'record', name: `Schema${index}`, fields: described });
 }
 
-class HttpClient implements Disposable {
+export class HttpClient implements Disposable {
   private readonly port: number;
   private readonly agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
@@ -43,6 +43,16 @@ class HttpClient implements Disposable {
     return promise;
   }
 
+  /** Waits until the path is answered. */
+  served(path: string): Promise<void> {
+    return until(() =>
+      this.ask(path).then(
+        () => true,
+        () => false,
+      ),
+    );
+  }
+
   [Symbol.dispose](): void {
     this.agent.destroy();
   }
@@ -53,12 +63,7 @@ export async function measureLookUps(options: Options, progress: Progress): Prom
   const broker = await startBroker('ours', options, { 'millrace.http.listeners': `http://127.0.0.1:${port}` });
   using client = new HttpClient(port);
   try {
-    await until(() =>
-      client.ask('/subjects').then(
-        () => true,
-        () => false,
-      ),
-    );
+    await client.served('/subjects');
     for (let index = 0; index < schemas; index++)
       await client.ask(`/subjects/subject-${index}/versions`, { schema: schemaOf(index) });
     const measure = async (): Promise<Figures> => ({

@@ -7,6 +7,8 @@ import { addCompletion } from './millrace/completion.ts';
 import { addConfig } from './millrace/config.ts';
 import { addConsume } from './millrace/consume.ts';
 import { Context, wholeNumber } from './millrace/context.ts';
+import { addDashboards } from './millrace/dashboards.ts';
+import { addDebug } from './millrace/debug.ts';
 import { addDeclare } from './millrace/declare.ts';
 import { addDlq } from './millrace/dlq.ts';
 import { addDoctor } from './millrace/doctor.ts';
@@ -16,6 +18,7 @@ import { addGroup } from './millrace/group.ts';
 import { addNodes } from './millrace/nodes.ts';
 import { addProduce } from './millrace/produce.ts';
 import { addStatus } from './millrace/status.ts';
+import { addTop } from './millrace/top.ts';
 import { addTopic } from './millrace/topic.ts';
 
 export const run: Command = async (parameters, streams) => {
@@ -61,7 +64,10 @@ export function makeProgram(context: Context): Commander {
     addConfig,
     addDeclare,
     addCertificate,
+    addTop,
+    addDashboards,
     addDoctor,
+    addDebug,
     addGateway,
     addCompletion,
   ]) {

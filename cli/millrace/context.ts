@@ -106,7 +106,7 @@ function tableLines(rows: readonly Row[]): string[] {
   );
 }
 
-function cellText(cell: Row[string] | undefined): string {
+export function cellText(cell: Row[string] | undefined): string {
   if (cell === null || cell === undefined) return '-';
   return printable(Array.isArray(cell) ? cell.join(',') : String(cell));
 }

@@ -50,6 +50,9 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace export': ['millrace export --registry http://127.0.0.1:8081 > cluster.yaml'],
   'millrace certificate node': ['millrace certificate node broker1.example.com 10.0.0.1'],
   'millrace certificate client': ['millrace certificate client alice'],
+  'millrace top': ['millrace top', 'millrace top --once --rows 20 --format json'],
+  'millrace dashboards': ['millrace dashboards --out monitoring'],
+  'millrace debug bundle': ['millrace debug bundle --config config/server.properties --log logs/kafkaServer.out'],
   'millrace doctor': ['millrace doctor', 'millrace doctor broker1.example.com:9092 --command-config client.properties'],
   'millrace gateway': ['millrace gateway --bootstrap-server broker1.example.com:9092 --listen http://127.0.0.1:8081'],
   'millrace completion': [

@@ -49,7 +49,7 @@ function collectAsExporter(out: Exposition, { topics, partitions }: Lines, group
   write(out, 'kafka_consumergroup_current_offset', partitions, 'offset');
   write(out, 'kafka_consumergroup_current_offset_sum', topics, 'offset');
   out.begin('kafka_consumergroup_members');
-  for (const { group, members } of groups) if (members !== null) out.sample(members, group);
+  for (const { group, isShare, members } of groups) if (!isShare && members !== null) out.sample(members, group);
 }
 
 function collectAsBurrow(out: Exposition, { groups, partitions }: Lines, cluster: string): void {

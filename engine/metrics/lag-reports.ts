@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import type { GroupLag, LagReport } from './lag.ts';
+import { type LagReport, wholeGroups } from './lag.ts';
 
 /** How long a scrape waits for shards. After that it takes their last reports. */
 export const shardWaitMs = 2000;
@@ -39,16 +39,11 @@ export class LagReports {
     if (round?.left.delete(shard) === true && round.left.size === 0) round.end();
   }
 
-  /** The reports as one. The partitions of a share group are spread over the shards. */
+  /** The reports as one. */
   all(nowMs: number): LagReport {
     const reports = [...this.reports.values()].filter(({ atMs }) => nowMs - atMs <= oldestReportMs);
-    const parts = reports.flatMap(({ report }) => report.groups);
-    const whole = (same: readonly GroupLag[]): GroupLag => ({
-      ...same[0]!,
-      partitions: same.flatMap(({ partitions }) => partitions),
-    });
     return {
-      groups: [...Map.groupBy(parts, ({ isShare, group }) => `${isShare} ${group}`).values()].map(whole),
+      groups: wholeGroups(reports.flatMap(({ report }) => report.groups)),
       leftOut: reports.reduce((sum, { report }) => sum + report.leftOut, 0),
     };
   }

@@ -52,6 +52,15 @@ export function lagOfAll(partitions: readonly PartitionLag[]): Pick<PartitionLag
   return { records, seconds };
 }
 
+/** Joins the parts of each group: the partitions of a share group are spread over the shards. */
+export function wholeGroups(parts: readonly GroupLag[]): GroupLag[] {
+  return [...Map.groupBy(parts, ({ isShare, group }) => `${isShare} ${group}`).values()].map((same) => ({
+    ...same[0]!,
+    members: same.find(({ members }) => members !== null)?.members ?? null,
+    partitions: same.flatMap(({ partitions }) => partitions),
+  }));
+}
+
 export function totalsOf({ group, isShare, members, partitions }: GroupLag): GroupTotals {
   const { records, seconds } = lagOfAll(partitions);
   return { group, isShare, members, records: records ?? 0, seconds };

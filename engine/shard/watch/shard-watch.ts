@@ -8,7 +8,7 @@ import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import { scalarCell } from '../../metrics/cell-layout.ts';
-import { totalsOf } from '../../metrics/lag.ts';
+import { totalsOf, wholeGroups } from '../../metrics/lag.ts';
 import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
@@ -19,6 +19,7 @@ import type { Questions } from '../partitions/questions.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import type { ShardShareState } from '../share-state/shard-share-state.ts';
 import { LagFinder } from './lag-finder.ts';
 import { askOwnersOf, findUnread, type UnreadAnswer } from './local-unread.ts';
 import { askLeader } from './remote-unread.ts';
@@ -30,6 +31,7 @@ export interface WatchedShard {
   readonly replicas: ShardReplicas;
   readonly replication: { readonly logIn: RpcLogIn };
   readonly groups: GroupMachines;
+  readonly shareState: ShardShareState;
   readonly resourceConfigs: ResourceConfigTable;
   readonly metadata: SharedMetadata;
   readonly slices: Slices;
@@ -101,7 +103,8 @@ export class ShardWatch implements Watch {
     const { metadata, slices } = this.shard;
     const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
     if (question.about === 'unread') findUnread(question.positions, owner, slices.walk(), answer);
-    else if (question.withGroups) this.lag.find(({ groups }) => slices.run(this.ownLoad(groups.map(totalsOf)), answer));
+    else if (question.withGroups)
+      this.lag.find(({ groups }) => slices.run(this.ownLoad(wholeGroups(groups).map(totalsOf)), answer));
     else slices.run(this.ownLoad([]), answer);
   }
 
@@ -148,7 +151,7 @@ export class ShardWatch implements Watch {
       clock: environment.clock,
       slices,
       mostPositions: this.shard.config.number('millrace.metrics.lag.offsets.max'),
-      groups: () => watchedGroups(this.shard.groups),
+      groups: () => watchedGroups(this.shard.groups, this.shard.shareState, topics),
       leaderOf: ({ topic, partition }) => {
         const topicRow = topics.findByNameString(topic);
         const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);

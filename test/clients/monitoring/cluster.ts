@@ -1,4 +1,4 @@
-/** The cluster that the tests of monitoring share, and a collector to which its first node exports. */
+/** The cluster that the tests of monitoring share, and a collector to which its nodes export. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
@@ -7,8 +7,10 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { run } from '../../../cli/millrace.ts';
 import { connect } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
+import { runOurs } from '../../support/apache/same-command.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { type Scrape, scrape } from '../../support/nodes/read-metrics.ts';
@@ -16,13 +18,14 @@ import { mountSmall, unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually, patienceMs } from '../../support/nodes/until.ts';
 
+/** The last export of each node, and the status with which the next is answered. */
 export const collector = {
   status: 200,
-  last: undefined as { path: string | undefined; headers: IncomingHttpHeaders; body: Buffer } | undefined,
+  last: new Map<number, { path: string | undefined; headers: IncomingHttpHeaders; body: Buffer }>(),
 };
 const server = createServer((request, response) => {
   const answer = (body: Buffer): void => {
-    collector.last = { path: request.url, headers: request.headers, body };
+    collector.last.set(Number(request.headers.node), { path: request.url, headers: request.headers, body });
     response.writeHead(collector.status).end();
   };
   buffer(request).then(answer, () => response.destroy());
@@ -42,16 +45,9 @@ export const mostOffsets = 40;
 export const metricsPorts = await freePorts(3);
 
 const ownProperties: readonly Record<string, string>[] = [
-  {
-    'num.io.threads': '2',
-    'millrace.shards.max': '2',
-    'millrace.metrics.otlp.endpoint': `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    'millrace.metrics.otlp.headers': `Authorization=Bearer%20${secrets.header}`,
-    'millrace.metrics.otlp.interval.ms': '2000',
-    'millrace.metrics.clients.enable': 'true',
-  },
+  { 'num.io.threads': '2', 'millrace.shards.max': '2' },
   {},
-  // The small directory takes no partitions until a test lets it.
+  // The small directory takes no partitions until a test moves one there.
   { 'log.dirs': `${join(home, 'large')},${smallDirectory}`, 'cordoned.log.dirs': smallDirectory },
 ];
 
@@ -63,6 +59,10 @@ export const cluster = await TestCluster.start(
       'millrace.metrics.lag.names': 'kafka_exporter,burrow',
       'millrace.metrics.lag.offsets.max': String(mostOffsets),
       'share.coordinator.state.topic.num.partitions': '3',
+      'millrace.metrics.otlp.endpoint': `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      'millrace.metrics.otlp.headers': `Authorization=Bearer%20${secrets.header}, node=${at + 1}`,
+      'millrace.metrics.otlp.interval.ms': '4000',
+      'millrace.metrics.clients.enable': 'true',
       'ssl.key.password': secrets.password,
       'our.plugin.setting': secrets.custom,
       ...own,
@@ -106,4 +106,9 @@ export function scrapeUntil(id: number, isSo: (page: Scrape) => boolean): Promis
 export async function coordinatorOf(group: string): Promise<number> {
   const answer = await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] });
   return answer.coordinators[0].nodeId;
+}
+
+/** Runs a command of `millrace` in this process. */
+export function millrace(...words: readonly string[]): ReturnType<typeof runOurs> {
+  return runOurs(run, ['--server', cluster.bootstrap(1), ...words]);
 }

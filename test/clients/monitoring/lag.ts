@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { numbersField, readNumbersField, unreadTime } from '#engine/protocol/unread-times.ts';
 import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
+import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { clusterId } from '../../support/nodes/cluster.ts';
+import { eventually } from '../../support/nodes/until.ts';
 import { client, coordinatorOf, createTopic, scrapeUntil } from './cluster.ts';
 
 const topic = 'orders';
@@ -95,4 +98,49 @@ test('a leader answers offsets that are out of range, and partitions that it lac
       [errorCode.UNKNOWN_TOPIC_OR_PARTITION, -1n, []],
     ],
   );
+});
+
+test('the lag of a share group is what DescribeShareGroupOffsets tells, with the age of its first open record', async () => {
+  const sharegroup = 'workers';
+  const offsets = [2, 4, 10, 10].map((offset, partition) => ({ topic, partition, offset }));
+  await setShareGroupOffsets(client, sharegroup, offsets);
+  const lagsOf = async (): Promise<number[]> => {
+    const pages = await Promise.all([1, 2, 3].map((id) => scrapeUntil(id, () => true)));
+    const sum = (name: string, labels = {}) =>
+      pages.reduce((all, page) => all + page.sum(name, { sharegroup, ...labels }), 0);
+    const minutes = (partition: string) => sum('kafka_sharegroup_lag_seconds', { partition }) / 60;
+    assert.ok(
+      pages.every((page) => page.value('kafka_consumergroup_members', { consumergroup: sharegroup }) === undefined),
+    );
+    await sleep(300);
+    return [
+      sum('kafka_sharegroup_lag', { partition: '0' }),
+      sum('kafka_sharegroup_lag_sum'),
+      minutes('0'),
+      minutes('1'),
+    ];
+  };
+  const [, , older, newer] = await eventually(async () => {
+    const lags = await lagsOf();
+    return lags[0] === 8 && lags[1] === 14 && lags;
+  });
+  assert.ok(older >= 8 && newer >= 6 && newer <= (Date.now() - timeOf(4)) / 60_000);
+  // A share partition's leader writes this when a consumer has accepted three records after an open one.
+  const { id: topicId } = await client.admin.topic(topic);
+  const key = { keyType: 2, coordinatorKeys: [`${sharegroup}:${topicId}:0`] };
+  const node = (await client.call(apiKey.FindCoordinator, key)).coordinators[0].nodeId;
+  const first = { groupId: sharegroup, topics: [{ topicId, partitions: [{ partition: 0, leaderEpoch: 0 }] }] };
+  const { stateEpoch } = (await client.call(apiKey.ReadShareGroupState, first, { node })).results[0].partitions[0];
+  const stateBatches = [{ firstOffset: 3n, lastOffset: 5n, deliveryState: 2, deliveryCount: 1 }];
+  const partitions = [
+    { partition: 0, stateEpoch, leaderEpoch: 0, startOffset: 2n, deliveryCompleteCount: 3, stateBatches },
+  ];
+  const written = await client.call(
+    apiKey.WriteShareGroupState,
+    { groupId: sharegroup, topics: [{ topicId, partitions }] },
+    { node },
+  );
+  assert.equal(written.results[0].partitions[0].errorCode, 0);
+  await eventually(async () => (await lagsOf())[0] === 5);
+  assert.equal((await shareGroupOffsets(client, sharegroup)).find(({ partition }) => partition === 0)?.lag, 5);
 });

@@ -1,0 +1,54 @@
+import { archiveOf } from './archive.ts';
+import { Secrets } from './secrets.ts';
+
+/** How long one part may take. The parts are collected at the same time. */
+const partMs = 45_000;
+const folder = 'millrace-debug';
+
+/** The files of a debug bundle. A part that fails is noted, because bundles are made when things fail. */
+export class Bundle {
+  readonly secrets = new Secrets();
+  /** For each part that is missing, why. */
+  readonly missing = new Map<string, string>();
+  private readonly files = new Map<string, string>();
+
+  /** Adds a text as it is, and anything else as JSON. Returns what was added. */
+  async add<T>(name: string, collect: () => T | Promise<T>): Promise<T | undefined> {
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(() => late.reject(new Error(`no answer within ${partMs / 1000} seconds`)), partMs);
+    try {
+      const content = await Promise.race([collect(), late.promise]);
+      this.files.set(name, typeof content === 'string' ? content : `${JSON.stringify(content, withoutBytes, 1)}\n`);
+      return content;
+    } catch (error) {
+      const { message, cause } = error as Error;
+      this.missing.set(name, cause instanceof Error ? `${message}: ${cause.message}` : message);
+      return undefined;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  get fileCount(): number {
+    return this.files.size;
+  }
+
+  /** A line for each part that is missing. */
+  missingLines(): string[] {
+    return [...this.missing].sort().map(([name, reason]) => this.secrets.clean(`${name}: ${reason}`));
+  }
+
+  toArchive(timeMs: number): Buffer {
+    const files = [...this.files]
+      .sort()
+      .map(([name, text]) => [`${folder}/${name}`, this.secrets.clean(text)] as const);
+    const missing = this.missingLines().map((line) => `${line}\n`);
+    return archiveOf(new Map([...files, [`${folder}/missing.txt`, missing.join('')]]), timeMs);
+  }
+}
+
+/** Bytes in an answer come from clients, and may be anything. */
+function withoutBytes(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  if (key === 'unknownTaggedFields' || this[key] instanceof Uint8Array) return undefined;
+  return typeof value === 'bigint' ? Number(value) : value;
+}

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { unreadTime } from '#engine/protocol/unread-times.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import {
+  answered,
+  appendTo,
+  finished,
+  logFixture,
+  openTestLog,
+  testMarker,
+} from '../../../support/worlds/log-fixture.ts';
+import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+
+test('the time at an offset is that of the next batch with records below the bound, over markers and segments', async () => {
+  const random = new SeededRandom(40);
+  const log = await openTestLog(new SimulatedDisk(), logFixture(), {
+    config: { segmentBytes: 400, indexIntervalBytes: 100 },
+  });
+  /** By offset; null for a marker. */
+  const times: (number | null)[] = [];
+  const bounds = [0];
+  for (let batch = 0; batch < 60; batch++) {
+    if (random.oneIn(2)) {
+      const marker = testMarker('commit', 0, {
+        baseOffset: log.nextOffset,
+        producerId: 1n,
+        producerEpoch: 0,
+        partitionLeaderEpoch: 0,
+      });
+      log.stage(marker, 0, marker.length);
+      await finished((done) => log.submit(done));
+      times.push(null);
+    } else {
+      const [count, timestampMs] = [1 + random.below(3), 1_000_000 + random.below(1000)];
+      await appendTo(log, { count, timestampMs, timestampStepMs: 1 });
+      times.push(...Array.from({ length: count }, () => timestampMs + count - 1));
+    }
+    bounds.push(times.length);
+  }
+  for (const bound of bounds) {
+    for (let offset = -1; offset <= times.length + 1; offset++) {
+      const expected = times.slice(Math.max(0, offset), bound).find((time) => time !== null) ?? unreadTime.none;
+      assert.equal(await answered((done) => log.timeAtOffset(offset, bound, done)), expected, `${offset} to ${bound}`);
+    }
+  }
+});
+
+test('a batch without a timestamp has an unknown time', async () => {
+  const log = await openTestLog(new SimulatedDisk(), logFixture());
+  await appendTo(log, { timestampMs: -1 });
+  assert.equal(await answered((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
+});

@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ClientMetrics, clientMetricLimits, type PushedPoint } from '#engine/metrics/client-metrics.ts';
+import { type MetricFamily, pageOf } from '#engine/metrics/exposition.ts';
+import { readPoints } from '#workers/otlp/read-points.ts';
+import { writeRequest } from '#workers/otlp/write-request.ts';
+import { Scrape } from '../../../support/nodes/read-metrics.ts';
+import fc from '../../../support/samples/fast-check.ts';
+
+const origin = { resource: [['group.id', 'g']] as const, version: '1', startedAtMs: 1, nowMs: 2 };
+const push = {
+  instanceId: 'i',
+  clientId: 'c',
+  user: 'u',
+  intervalMs: 30_000,
+  isLast: false,
+  metrics: new Uint8Array(0),
+};
+
+const text = fc.oneof(
+  fc.string({ unit: 'grapheme', maxLength: 8 }),
+  fc.constantFrom('a', 'a_total', 'a.total', 'le', 'user', '"\n\\'),
+);
+const families: fc.Arbitrary<MetricFamily[]> = fc.array(
+  fc.record({
+    name: text.filter((name) => name !== ''),
+    type: fc.constantFrom('gauge' as const, 'counter' as const),
+    help: text,
+    samples: fc.array(
+      fc.record({
+        suffix: fc.constant(''),
+        labels: fc.array(fc.tuple(text, text), { maxLength: 3 }),
+        value: fc.integer(),
+      }),
+      { maxLength: 3 },
+    ),
+  }),
+  { maxLength: 4 },
+);
+
+test('gauges and sums are read as they were written', () => {
+  fc.assert(
+    fc.property(families, (written) => {
+      const expected = written.flatMap(({ name, type, samples }) =>
+        samples.map(({ labels, value }) => ({
+          name,
+          attributes: [...labels, ...origin.resource],
+          value,
+          isCounter: type === 'counter',
+          isDelta: false,
+        })),
+      );
+      assert.deepEqual(readPoints(writeRequest(written, origin)), expected);
+    }),
+  );
+});
+
+test('whatever a client pushes, damaged or not, the page can be read in both formats and has no name of the node', () => {
+  const damages = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
+  fc.assert(
+    fc.property(families, damages, (written, changes) => {
+      const metrics = writeRequest(written, origin);
+      for (const [at, byte] of changes) metrics[at % metrics.length] = byte;
+      const clients = new ClientMetrics(100, readPoints);
+      clients.take({ ...push, clientId: '"\n', metrics }, 0);
+      for (const format of ['text', 'openmetrics'] as const) {
+        const { samples } = new Scrape(`# EOF\n${pageOf(clients.families(0), format)}`);
+        assert.ok(
+          samples.every(({ name, labels }) => name.startsWith('client_') && labels.user === 'u' && !('le' in labels)),
+        );
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('a push with too many points is read only up to the limit, and bytes that are cut off are no push', () => {
+  const samples = Array.from({ length: 3 * clientMetricLimits.points }, (_, value) => ({
+    suffix: '',
+    labels: [],
+    value,
+  }));
+  const bytes = writeRequest([{ name: 'a', type: 'gauge', help: '', samples }], origin);
+  assert.equal(readPoints(bytes)!.length, clientMetricLimits.points + 1);
+  assert.equal(readPoints(bytes.subarray(0, -1)), null);
+});
+
+test('changes are added up, the series of all clients are limited, and those of a silent client make room', () => {
+  const point = (name: string, value: number, isDelta: boolean): PushedPoint => ({
+    name,
+    attributes: [],
+    value,
+    isCounter: isDelta,
+    isDelta,
+  });
+  let points: PushedPoint[] | null = [point('org.apache.kafka.sent', 2, true), point('kafka_log_log_size', 5, false)];
+  const clients = new ClientMetrics(3, () => points);
+  const values = (nowMs: number) =>
+    clients.families(nowMs).map(({ name, samples }) => [name, ...samples.map(({ value }) => value)]);
+  clients.take(push, 0);
+  clients.take(push, 1000);
+  clients.take({ ...push, user: 'other' }, 2000);
+  assert.deepEqual(values(2000), [
+    ['org_apache_kafka_sent_total', 4, 2],
+    ['client_kafka_log_log_size', 5],
+  ]);
+  clients.take({ ...push, user: 'other', isLast: true }, 91_000);
+  assert.deepEqual(values(91_000), [
+    ['org_apache_kafka_sent_total', 4],
+    ['client_kafka_log_log_size', 5],
+  ]);
+  points = null;
+  clients.take(push, 91_000);
+  assert.deepEqual(clients.pushes, { accepted: 3, partial: 1, unreadable: 1 });
+  assert.deepEqual(values(91_000 + clientMetricLimits.keptMs), []);
+});

@@ -48,11 +48,12 @@ export class TransactionWriter {
       const answer = await this.client.call(apiKey.InitProducerId, request, this.toCoordinator);
       this.producerId = answer.producerId;
       this.producerEpoch = answer.producerEpoch;
+      this.sequences.clear();
       return answer.errorCode;
     });
   }
 
-  /** After an error the writer must not be used again. */
+  /** After an error the writer must `begin` again. */
   async commit(records: readonly PlacedRecord[]): Promise<void> {
     if (records.length === 0) return;
     const batches = [...Map.groupBy(records, partitionName).values()];

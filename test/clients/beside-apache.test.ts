@@ -12,3 +12,4 @@ import './beside-apache/performance-commands.ts';
 import './beside-apache/share-commands.ts';
 import './beside-apache/share-consumer.ts';
 import './beside-apache/declared-clusters.ts';
+import './beside-apache/delayed-records.ts';

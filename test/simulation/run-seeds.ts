@@ -2,12 +2,13 @@ import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { faultKinds } from './faults/kinds.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
+import { delayPaths } from './workload/delayed-records.ts';
 
 /** From so many seeds on, what was never seen is a failure: either it cannot happen any more or nobody looks for it. */
 const seedsThatShowAll = 100;
 
 /** Each kind has its own runs for the same seeds. */
-export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions'>;
+export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays'>;
 
 export interface SeedsResult {
   readonly runs: number;
@@ -52,7 +53,8 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({ withData, withTransactions }: SeedKind): string[] {
+function namesToBeSeen({ withData, withTransactions, withDelays }: SeedKind): string[] {
+  if (withDelays === true) return [...delayPaths];
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : courseFaults)];
   // Memory of all replicas at once is not lost where records rest on it.
   if (withData) {
@@ -77,6 +79,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${withTransactions ? ' --transactions' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${kind}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

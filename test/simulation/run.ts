@@ -9,6 +9,7 @@ import type { SimulationResult } from './simulate.ts';
  * `--seeds from..to`, or `--minutes M [--from N]`: many; with `--first` until one fails.
  * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
+ * With `--delays` most records on whole brokers are delayed.
  */
 const { values } = parseArgs({
   options: {
@@ -22,6 +23,7 @@ const { values } = parseArgs({
     first: { type: 'boolean', default: false },
     data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
+    delays: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
   },
 });
@@ -51,7 +53,7 @@ async function shrunk(result: SimulationResult): Promise<void> {
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData = values.data || values.groups;
+const withData = values.data || values.groups || values.delays;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
@@ -59,6 +61,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   onlyFirst: values.first,
   withData,
   withTransactions: values.transactions,
+  withDelays: values.delays,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

@@ -12,6 +12,7 @@ import { drawPlan, type Fault } from './faults/plan.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
+import { DelayedRecords, delayedConfigs } from './workload/delayed-records.ts';
 import { Groups } from './workload/groups.ts';
 import { PartitionMoves } from './workload/partition-moves.ts';
 import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
@@ -51,12 +52,15 @@ export interface SimulationOptions {
   readonly withData?: boolean;
   /** Producers use transactions: on whole brokers with `withData`, otherwise in short courses (./courses). */
   readonly withTransactions?: boolean;
+  /** With `withData`: most records are delayed. */
+  readonly withDelays?: boolean;
 }
 
 export interface SimulationResult {
   readonly seed: number;
   readonly withData: boolean;
   readonly withTransactions: boolean;
+  readonly withDelays: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -76,7 +80,8 @@ export function setupOf(seed: number, withData: boolean): Setup {
   return setupFrom(new World(seed, null).chance(), { seed, withData });
 }
 
-function setupFrom(random: SeededRandom, { withData = false, withTransactions }: SimulationOptions): Setup {
+function setupFrom(random: SeededRandom, { withData = false, withTransactions, withDelays }: SimulationOptions): Setup {
+  if (withDelays === true) return { ...drawSetup(random, true), groups: 0 };
   return withTransactions === true ? drawTransactionSetup(random) : drawSetup(random, withData);
 }
 
@@ -99,6 +104,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     seed: options.seed,
     withData: options.withData === true,
     withTransactions: options.withTransactions === true,
+    withDelays: options.withDelays === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -125,7 +131,7 @@ class Simulation {
   /** Nothing is changed or produced any more. */
   #isQuiet = false;
   readonly #changes: TopicChanges;
-  readonly #records: Records | null;
+  readonly #records: Records | DelayedRecords | null;
   readonly #groups: Groups;
   readonly #transactions: Transactions;
   readonly #voterChanges: VoterChanges;
@@ -141,10 +147,11 @@ class Simulation {
     this.#changes = new TopicChanges(this.cluster, this.#client, world.chance());
     this.cluster.nudge = () => this.#changes.act();
     const { dataPartitions } = setup;
-    this.#records =
-      dataPartitions === 0 || setup.transactions > 0
-        ? null
-        : new Records(this.cluster, new DataClient(this.cluster), world.chance(), dataPartitions);
+    const hasTrueClocks = this.plan.every(({ kind }) => kind !== 'clock jump');
+    if (dataPartitions === 0 || setup.transactions > 0) this.#records = null;
+    else if (options.withDelays === true)
+      this.#records = new DelayedRecords(this.cluster, world.chance(), hasTrueClocks);
+    else this.#records = new Records(this.cluster, new DataClient(this.cluster), world.chance(), dataPartitions);
     this.#voterChanges = new VoterChanges(this.cluster, world.chance());
     this.#groups = new Groups(this.cluster, this.#client);
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
@@ -187,7 +194,7 @@ class Simulation {
     this.#finish(isUsable());
   }
 
-  async #readAgain(records: Records, look: () => void): Promise<void> {
+  async #readAgain(records: Records | DelayedRecords, look: () => void): Promise<void> {
     const { cluster } = this;
     const { scheduler } = this.#world;
     const groups = this.#groups;
@@ -280,7 +287,7 @@ class Simulation {
       numPartitions: setup.dataPartitions,
       replicationFactor,
       assignments: [],
-      configs: configs(setup.dataSegmentBytes),
+      configs: [...configs(setup.dataSegmentBytes), ...(this.#options.withDelays === true ? delayedConfigs : [])],
     };
     const topics = [wanted, uncleanWanted];
     const compacted = [

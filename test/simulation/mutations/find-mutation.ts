@@ -34,7 +34,8 @@ export async function findMutation(mutation: Mutation): Promise<Found> {
 }
 
 /** The flags that choose the seeds. */
-export function kindOf({ withTransactions, withGroups, withData }: Mutation): string[] {
+export function kindOf({ withTransactions, withGroups, withData, withDelays }: Mutation): string[] {
+  if (withDelays === true) return ['--delays'];
   if (withTransactions === true) return ['--transactions'];
   if (withGroups === true) return ['--groups'];
   return withData === true ? ['--data'] : [];

@@ -12,6 +12,8 @@ export interface Mutation {
   readonly withGroups?: boolean;
   /** Uses seeds with transactions. */
   readonly withTransactions?: boolean;
+  /** Uses seeds with delayed records. */
+  readonly withDelays?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -373,5 +375,29 @@ export const mutations: readonly Mutation[] = [
     from: 'return Math.floor(this.voters.length / 2) + 1;',
     to: 'return Math.ceil(this.voters.length / 2);',
     seeds: 200,
+  },
+  {
+    name: 'a new leader delivers before it has replayed what the last one delivered',
+    file: 'engine/replica/delays/partition-delays.ts',
+    from: ' && state.nextOffset >= this.ledFromOffset',
+    to: '',
+    seeds: 100,
+    withDelays: true,
+  },
+  {
+    name: 'records that a deposed leader had taken are not due again when it is back',
+    file: 'engine/replica/delays/deliveries.ts',
+    from: 'options.index.putAllBack();',
+    to: '',
+    seeds: 200,
+    withDelays: true,
+  },
+  {
+    name: 'waiting records are delivered together with one that is due',
+    file: 'engine/replica/delays/deliveries.ts',
+    from: 'index.takeDue(nowMs,',
+    to: 'index.takeDue(nowMs + 5,',
+    seeds: 100,
+    withDelays: true,
   },
 ];

@@ -1,0 +1,106 @@
+/** How late a consumer gets delayed records, and whether it gets each once, while a broker is killed and started again. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, connect } from '../../client/client.ts';
+import { delayHeader } from '../../engine/protocol/delay-headers.ts';
+import { TestCluster } from '../../test/support/nodes/cluster.ts';
+import { until } from '../../test/support/nodes/until.ts';
+import type { Options } from '../options.ts';
+import type { Progress } from '../progress.ts';
+import type { Figures, Measured } from '../report.ts';
+
+const topic = 'delayed';
+const recordsPerMinute = 100_000;
+const recordBytes = 100;
+/** The time for sending, before the first record is due. */
+const leadMs = 5000;
+/** How long the consumer waits after the last time: for doubles, and at most for records that are missing. */
+const afterMs = 1000;
+const patienceMs = 60_000;
+const aimMs = 10;
+
+const nowMs = (): number => performance.timeOrigin + performance.now();
+const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
+
+/** Three rounds of a minute, unless `--rounds` or `--seconds` say otherwise. */
+export async function measureDelays(nodes: number, options: Options, progress: Progress): Promise<Measured> {
+  const spanMs = isGiven('--seconds') ? options.seconds * 1000 : 60_000;
+  const count = Math.round((recordsPerMinute * spanMs) / 60_000);
+  const roundCount = isGiven('--rounds') ? options.rounds : 3;
+  const rounds: Measured['rounds'][number][] = [];
+  while (rounds.length < roundCount) {
+    progress.round('ours', rounds.length, roundCount);
+    rounds.push({ target: 'ours', figures: await oneRound(nodes, count, spanMs, options) });
+  }
+  return { rounds, details: { shape: { nodes, count, spanMs, recordBytes } } };
+}
+
+async function oneRound(nodes: number, count: number, spanMs: number, options: Options): Promise<Figures> {
+  await using ends = new AsyncDisposableStack();
+  const members = Array.from({ length: nodes }, (_, index) => ({ id: index + 1, properties: options.properties }));
+  const cluster = await TestCluster.start(members, { after: (end) => ends.defer(end) });
+  await using client = await connect({ bootstrap: cluster.bootstrap(), retryBackoffMs: 5, retryBackoffMaxMs: 20 });
+  await until(async () => (await client.admin.nodes()).length === nodes, 'all brokers are there');
+  const configs = { 'millrace.delayed.delivery': 'true' };
+  await client.admin.createTopic({ name: topic, partitions: options.partitions, replicationFactor: nodes, configs });
+  const firstMs = Date.now() + leadMs;
+  // A prime step: records are not sent in the order of their times.
+  const dueMs = Array.from({ length: count }, (_, index) => {
+    return firstMs + Math.floor((((index * 104_729) % count) * spanMs) / count);
+  });
+  await send(client, dueMs);
+  if (Date.now() > firstMs) throw new Error(`sending took more than ${leadMs} ms: the machine is too busy`);
+  const victim = cluster.node((await client.admin.topic(topic)).partitions[0]!.leader);
+  const restart = async (): Promise<[number, number]> => {
+    await sleep(firstMs + spanMs / 2 - Date.now());
+    const killedMs = nowMs();
+    await victim.kill();
+    await victim.start();
+    return [killedMs, nowMs()];
+  };
+  const [{ lateMs, doubled }, [killedMs, backMs]] = await Promise.all([
+    receive(client, dueMs, firstMs + spanMs),
+    restart(),
+  ]);
+  const all = Float64Array.from(lateMs.values()).sort();
+  const isBeside = (index: number): boolean => dueMs[index]! < killedMs - aimMs || dueMs[index]! > backMs + afterMs;
+  const beside = Float64Array.from([...lateMs].flatMap(([index, ms]) => (isBeside(index) ? [ms] : []))).sort();
+  const at = (sorted: Float64Array, share: number): number =>
+    sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
+  return {
+    'p99 late ms': at(all, 0.99),
+    'p50 late ms': at(all, 0.5),
+    'most late ms': at(all, 1),
+    'p99 late, without the restart ms': at(beside, 0.99),
+    'more than 10 ms late %': (100 * all.filter((ms) => ms > aimMs).length) / count,
+    'restart ms': backMs - killedMs,
+    'lost records': count - lateMs.size,
+    'doubled records': doubled,
+    // The clocks of this process and of the broker are read to a millisecond.
+    'early records': all.filter((ms) => ms < -1).length,
+  };
+}
+
+async function send(client: Client, dueMs: readonly number[]): Promise<void> {
+  await using producer = client.producer({ lingerMs: 5 });
+  const sends = dueMs.map((ms, index) => {
+    const headers = [{ key: delayHeader.deliverAt, value: String(ms) }];
+    return producer.send({ topic, key: String(index), value: String(index).padEnd(recordBytes), headers });
+  });
+  await Promise.all(sends);
+}
+
+async function receive(client: Client, dueMs: readonly number[], lastMs: number) {
+  const lateMs = new Map<number, number>();
+  let doubled = 0;
+  await using reader = client.reader({ topics: [topic], from: 'earliest' });
+  while (Date.now() < lastMs + (lateMs.size < dueMs.length ? patienceMs : afterMs)) {
+    const records = await reader.read({ maxWaitMs: 200, maxRecords: dueMs.length });
+    const cameMs = nowMs();
+    for (const { key } of records) {
+      const index = Number(Buffer.from(key!).toString());
+      if (lateMs.has(index)) doubled += 1;
+      else lateMs.set(index, cameMs - dueMs[index]!);
+    }
+  }
+  return { lateMs, doubled };
+}

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byLength } from '../support/nodes/run-length.ts';
+import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { findMutation } from './mutations/find-mutation.ts';
+import { mutations } from './mutations/list.ts';
+import { range } from './run-seeds.ts';
+
+const seeds = byLength(2, 400);
+
+test(`no delayed record is lost, doubled, early or delayed for ever: seeds 1 to ${seeds}`, (t) =>
+  assertSeedsHold(t, range(1, seeds), { withData: true, withDelays: true }));
+
+for (const mutation of mutations.filter(({ withDelays }) => withDelays === true).slice(0, byLength(1, 100))) {
+  test(`a mutation is found: ${mutation.name}`, async () => {
+    assert.notEqual((await findMutation(mutation)).seeds, null, 'no seed fails');
+  });
+}

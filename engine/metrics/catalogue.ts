@@ -157,6 +157,8 @@ millrace_ring_fill | gauge | shard | How full the fullest of the shard's outboun
 millrace_requests_under_way | gauge | shard | Unanswered requests that were begun while others of their connection were under way: queued.max.requests limits these.
 millrace_requests_waiting | gauge | shard | Requests that wait for a credit, for memory, or for their turn.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and answers outside the arena.
+millrace_delayed_records | gauge | shard | Delayed records and retries that wait for their time, in the open partitions that this node leads.
+millrace_retry_dead_letters_waiting | gauge | shard | Records of retry topics that wait until their dead-letter topic takes them.
 millrace_open_partitions | gauge | shard | Partitions whose log is open.
 millrace_log_ins_total | counter | result | Log-ins with SASL, and renewals of sessions: accepted or refused.
 millrace_connections_refused_total | counter | | Connections closed at once because there were too many.

@@ -94,6 +94,8 @@ export const gaugeNames = [
   'shareSessionPartitions',
   'shareFetches',
   'replicaMaxLag',
+  'delayedRecords',
+  'retryDeadLetters',
   ...groupGauges,
   ...cleanerGauges,
 ] as const;

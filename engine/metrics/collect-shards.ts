@@ -32,6 +32,8 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   gauge(out, source, 'millrace_requests_under_way', 'requestsUnderWay');
   gauge(out, source, 'millrace_requests_waiting', 'waiting');
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
+  gauge(out, source, 'millrace_delayed_records', 'delayedRecords');
+  gauge(out, source, 'millrace_retry_dead_letters_waiting', 'retryDeadLetters');
   const waitingFetches = sumGauge(source, 'fetchCalls');
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');

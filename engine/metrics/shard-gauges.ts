@@ -15,6 +15,8 @@ type OwnGauges = Pick<
   | 'shareFetches'
   | 'heapBytes'
   | 'replicaMaxLag'
+  | 'delayedRecords'
+  | 'retryDeadLetters'
   | GroupGauge
   | CleanerGauge
 >;

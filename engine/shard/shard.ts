@@ -229,6 +229,7 @@ export class Shard {
       replicaMaxLag: this.replication.fetchers?.maxLag() ?? 0,
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
+      ...this.upkeep.gauges,
       ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();

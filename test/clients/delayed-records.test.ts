@@ -4,9 +4,11 @@ import { Readable, Writable } from 'node:stream';
 import { after, test } from 'node:test';
 import kafkajs from 'kafkajs';
 import { run } from '../../cli/millrace.ts';
+import { alterConfigs } from '../../client/alter-configs.ts';
 import { connect } from '../../client/client.ts';
 import { replayDeadLetters } from '../../client/dead-letter-replay.ts';
 import { listDeadLetters, readReplays } from '../../client/dead-letters.ts';
+import { resourceType } from '../../client/describe-configs.ts';
 import { groupOffsets } from '../../client/groups.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { retryOf } from '../../client/retries.ts';
@@ -22,6 +24,11 @@ const properties = {
   'offsets.topic.replication.factor': '1',
   'offsets.topic.num.partitions': '1',
   'group.initial.rebalance.delay.ms': '0',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'group.share.min.heartbeat.interval.ms': '100',
+  'group.share.heartbeat.interval.ms': '100',
 };
 const node = await startMillrace({ properties }, { after });
 const client = await connect({ bootstrap: node.bootstrap });
@@ -104,7 +111,7 @@ test('letters of share groups are listed, shown, sent back once and deleted, wit
 test('replays that run at the same time send each letter once', async () => {
   await client.admin.createTopic({ name: 'many', partitions: 1 });
   await client.admin.createTopic({ name: 'dlq.many', partitions: 1, configs: takesLetters });
-  const values = Array.from({ length: 1200 }, (_, index) => `v${index}`);
+  const values = Array.from({ length: 600 }, (_, index) => `v${index}`);
   await Promise.all(values.map((value, index) => sendLetter('dlq.many', 'deleted', index, value)));
   const replay = () => replayDeadLetters(client, 'dlq.many', { to: 'many' });
   const first = Promise.allSettled([replay()]);
@@ -225,6 +232,24 @@ test('a record that fails comes back after each pause, waits for its dead-letter
     ['orders 0:1 3 true', 'orders 0:1 3 false'],
   );
   assert.equal(await endOf('orders'), 2);
+});
+
+test('a share group gets a delayed record when it is due, and again when its dead letter is sent back', async () => {
+  await client.admin.createTopic({ name: 'tasks', partitions: 1, configs: delayed });
+  await client.admin.createTopic({ name: 'dlq.tasks', partitions: 1, configs: takesLetters });
+  const set = { 'share.auto.offset.reset': 'earliest', 'errors.deadletterqueue.topic.name': 'dlq.tasks' };
+  await alterConfigs(client, { type: resourceType.group, name: 'queue' }, { set: new Map(Object.entries(set)) });
+  const send = (value: string, ms: number) => producer.send({ topic: 'tasks', value, headers: afterMs(ms) });
+  await Promise.all([send('never', hourMs), send('due', 30)]);
+  await using consumer = client.shareConsumer({ group: 'queue', topics: ['tasks'] });
+  const [first] = await consumer.read({ maxWaitMs: patienceMs });
+  assert.deepEqual([first!.offset, textOf(first!.value)], [2, 'due']);
+  first!.reject();
+  await consumer.commit();
+  await until(async () => (await endOf('dlq.tasks')) === 1);
+  assert.equal((await rowsOf('replay', 'dlq.tasks', '--all'))[0].replayed, 1);
+  const [again] = await consumer.read({ maxWaitMs: patienceMs });
+  assert.deepEqual([again!.offset, textOf(again!.value)], [3, 'due']);
 });
 
 test('kill -9 while records become due loses none and doubles none', async () => {

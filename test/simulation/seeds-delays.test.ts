@@ -11,7 +11,9 @@ const seeds = byLength(2, 400);
 test(`no delayed record is lost, doubled, early or delayed for ever: seeds 1 to ${seeds}`, (t) =>
   assertSeedsHold(t, range(1, seeds), { withData: true, withDelays: true }));
 
-for (const mutation of mutations.filter(({ withDelays }) => withDelays === true).slice(0, byLength(1, 100))) {
+const ofDelays = mutations.filter(({ withDelays }) => withDelays === true);
+
+for (const mutation of byLength([], ofDelays)) {
   test(`a mutation is found: ${mutation.name}`, async () => {
     assert.notEqual((await findMutation(mutation)).seeds, null, 'no seed fails');
   });

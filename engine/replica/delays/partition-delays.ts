@@ -50,9 +50,14 @@ export class PartitionDelays {
     this.logChanged();
   }
 
-  /** Records that wait for their time, or for their dead-letter topic. */
+  /** Records that wait for their time. */
   get waitingCount(): number {
-    return this.state.count;
+    return this.state.waiting.count;
+  }
+
+  /** Records that wait for their dead-letter topic. */
+  get deadCount(): number {
+    return this.state.dead.count;
   }
 
   /** Whether the log may be closed: nothing would be late for it. */

@@ -13,6 +13,8 @@ import type { ShardConfig } from '../shard-config.ts';
  * closing logs that are not in use, and recovery of logs that the last process did not close.
  */
 export class PartitionUpkeep {
+  /** What waited in the partitions that this shard leads, at the last look. */
+  gauges = { delayedRecords: 0, retryDeadLetters: 0 };
   private readonly replicas: ShardReplicas;
   private readonly config: ShardConfig;
   private readonly clock: Clock;
@@ -130,7 +132,14 @@ export class PartitionUpkeep {
     if (now >= this.nextFlushCheckMs) {
       this.nextFlushCheckMs = now + Math.min(this.config.number('log.flush.scheduler.interval.ms'), 1000);
       const wallMs = this.clock.wallMs();
-      yield* this.each((partition) => this.flushIfDue(partition, wallMs));
+      const gauges = { delayedRecords: 0, retryDeadLetters: 0 };
+      yield* this.each((partition) => {
+        this.flushIfDue(partition, wallMs);
+        if (partition.delays === null || partition.role !== 'leader') return;
+        gauges.delayedRecords += partition.delays.waitingCount;
+        gauges.retryDeadLetters += partition.delays.deadCount;
+      });
+      this.gauges = gauges;
     }
     if (now >= this.nextExpiryMs) {
       this.nextExpiryMs = now + this.config.number('producer.id.expiration.check.interval.ms');

@@ -55,6 +55,11 @@ test('a record comes at its time with the offset that its producer was told, onc
   assert.deepEqual(await send(records, producer), { errorCode: 0, baseOffset: 0 });
   await cluster.run(200, 5);
   assert.deepEqual(await values(), ['now']);
+  const counts = [...cluster.nodes.values()].map(({ shards: [shard] }) => {
+    shard!.tick();
+    return shard!.upkeep.gauges.delayedRecords;
+  });
+  assert.deepEqual(counts, [2, 0, 0]);
   await cluster.until(() => partition().log.highWatermark === 5, 'both are delivered');
   const [, soon, late] = await read();
   for (const [record, offset, afterMs] of [[soon!, 2, 300] as const, [late!, 0, 600] as const]) {

@@ -1,0 +1,186 @@
+/** Sends requests about one share group to one broker, and notes its answers and records in a form that two can share. */
+import assert from 'node:assert/strict';
+import { metadataHash } from '#engine/groups/consumer/metadata-hash.ts';
+import { decodeGroupRecord, encodeGroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
+import type { ShareRecord } from '#engine/groups/share/records.ts';
+import { decodeStateRecord, encodeStateRecord } from '#engine/groups/share-state/records.ts';
+import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
+import type { ReadShareGroupStateSummaryResponse } from '#engine/protocol/generated/read-share-group-state-summary-response.js';
+import type { ShareGroupDescribeResponse } from '#engine/protocol/generated/share-group-describe-response.js';
+import { shareStateTopic } from '#engine/protocol/share-state.ts';
+import { NodeClient } from '../clients/calls.ts';
+import { informed } from '../clients/quorum-calls.ts';
+import { readKeyed } from '../clients/read-partition.ts';
+import { eventually, until } from '../nodes/until.ts';
+
+const offsetsTopic = '__consumer_offsets';
+export const unknownTopicId = 'AAAAAAAAAAAAAAAAAAAAYw';
+
+export class ShareWitness {
+  readonly notes: (readonly [string, unknown])[] = [];
+  readonly groupId: string;
+  readonly client: NodeClient;
+  /** Assignors may give the same shares to other members. */
+  hidesAssignments = false;
+  /** The topics that exist, by name. */
+  readonly topics = new Map<string, { topicId: string; partitions: number }>();
+  private readonly port: number;
+  private readonly names = new Map<string, string>();
+  private readonly next = new Map<string, number>();
+  private lastPartitions: Extract<ShareRecord, { part: 'partitions' }>['value'] = null;
+
+  private constructor(client: NodeClient, port: number, groupId: string) {
+    this.client = client;
+    this.port = port;
+    this.groupId = groupId;
+  }
+
+  /** Both internal topics have one partition. The group has no assignment interval, so that time plays no part. */
+  static async start(port: number, groupId: string, t: { after(run: () => void): void }): Promise<ShareWitness> {
+    const witness = new ShareWitness(await NodeClient.connect(port, t), port, groupId);
+    await awaitCoordinators(witness.client);
+    const configs = [{ name: 'share.assignment.interval.ms', configOperation: 0, value: '0' }];
+    await witness.call('IncrementalAlterConfigs', { resources: [{ resourceType: 32, resourceName: groupId, configs }] });
+    for (const topic of [offsetsTopic, shareStateTopic]) witness.next.set(topic, await witness.client.offset(topic, 0, -1));
+    await informed([port]);
+    return witness;
+  }
+
+  call<Response>(api: keyof typeof apiKey, request: object, version = apiRow(apiKey[api])!.maxVersion): Promise<Response> {
+    return this.client.wire.call<Response>(apiKey[api], version, request);
+  }
+
+  /** Notes the answer, and the records that it leads to. */
+  async ask<Response>(api: keyof typeof apiKey, request: object, version?: number): Promise<Response> {
+    const response = await this.call<Response>(api, request, version);
+    const label = `${api} ${JSON.stringify(this.plain(request))}`;
+    this.notes.push([label, this.plain(response)]);
+    await this.noteRecords(label);
+    return response;
+  }
+
+  /** Creates a topic, gives it more partitions, or with 0 deletes it. */
+  async setTopic(name: string, partitions: number): Promise<void> {
+    const known = this.topics.get(name);
+    if (partitions === 0) await this.client.deleteTopics([name]);
+    else if (known === undefined) await this.client.createTopic(name, partitions);
+    else await this.call('CreatePartitions', { topics: [{ name, count: partitions, assignments: null }], timeoutMs: 60_000 });
+    // Apache's coordinators get an image after the rest of the broker, but before it gets the next.
+    const configs = [{ name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: `${6000 + this.notes.length}` }];
+    await informed([this.port]);
+    await this.call('IncrementalAlterConfigs', { resources: [{ resourceType: 32, resourceName: this.groupId, configs }] });
+    await informed([this.port]);
+    if (partitions === 0) this.topics.delete(name);
+    else {
+      const { topicId } = (await this.client.metadata(name)).topics[0];
+      this.topics.set(name, { topicId, partitions });
+      this.names.set(topicId, `id of ${name}`);
+      for (let partition = 0; partition < partitions; partition++) {
+        await until(async () => (await this.client.fetchError(name, partition)) === 0);
+      }
+    }
+    await this.noteRecords(`${name} has ${partitions} partitions`);
+  }
+
+  /** Waits until the group has nothing under way. */
+  private async noteRecords(label: string): Promise<void> {
+    const ofGroup: unknown[] = [];
+    await until(async () => {
+      for (const record of await this.newRecords(offsetsTopic, decodeGroupRecord, encodeGroupRecord)) {
+        if (record.groupId !== this.groupId) continue;
+        ofGroup.push(...(isKindRecord(record) ? this.plainRecord(record as ShareRecord) : [record.kind]));
+      }
+      const { initializing, initialized } = this.lastPartitions ?? {};
+      const isCurrent = [...(initialized?.values() ?? [])].every(({ topicName }) => this.topics.has(topicName));
+      return isCurrent && (initializing?.size ?? 0) === 0;
+    }, `after ${label}, the group has nothing under way`);
+    const states = await this.newRecords(shareStateTopic, decodeStateRecord, encodeStateRecord);
+    // Snapshots that only repeat a state come with time.
+    const ofState = states.filter(({ key, kind, value }) => {
+      return key.groupId === this.groupId && (kind === 'update' || value?.createTimestamp === value?.writeTimestamp);
+    });
+    this.notes.push([`records after ${label}`, [...inOneOrder(ofGroup), this.plain(ofState)]]);
+  }
+
+  /** Our codecs give each record the bytes that it has in the log. */
+  private async newRecords<Rec>(
+    topic: string,
+    decode: (key: Uint8Array, value: Uint8Array | null) => Rec | null,
+    encode: (record: Rec) => { key: Uint8Array; value: Uint8Array | null },
+  ): Promise<Rec[]> {
+    const read = await readKeyed(this.client.wire, topic, 0, this.next.get(topic), 'hex');
+    return read.flatMap(({ offset, key, value }) => {
+      this.next.set(topic, offset + 1);
+      const record = decode(Buffer.from(key!, 'hex'), value === null ? null : Buffer.from(value, 'hex'));
+      if (record === null) return [];
+      const hex = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString('hex');
+      const { key: keyAgain, value: valueAgain } = encode(record);
+      // Topics without partitions are dropped from assignments.
+      const mayDiffer = /^000[de]/.test(key!) && valueAgain !== null && 2 * valueAgain.length < value!.length;
+      if (!mayDiffer) assert.deepEqual([hex(keyAgain), hex(valueAgain)], [key, value]);
+      return [record];
+    });
+  }
+
+  private plainRecord(record: ShareRecord): unknown[] {
+    if (record.part === 'partitions') this.lastPartitions = record.value;
+    if (record.part === 'target' && record.value !== null && this.hidesAssignments) return [];
+    if (record.part !== 'groupEpoch' || record.value === null) return [this.plain(record)];
+    return [{ epoch: record.value.epoch, hashOf: this.hashedTopics(record.value.metadataHash) }];
+  }
+
+  /** The topics whose hash this is. */
+  private hashedTopics(hash: bigint): string[] {
+    const find = (name: string) => ({ ...this.topics.get(name)!, name, replicaRacks: () => [] });
+    let subsets: string[][] = [[]];
+    for (const name of [...this.topics.keys()].sort()) subsets = subsets.flatMap((some) => [some, [...some, name]]);
+    return subsets.find((some) => metadataHash(some, find) === hash) ?? ['unknown'];
+  }
+
+  /** Without ids, times, and the order of lists, which in Apache Kafka is that of hash tables. */
+  private plain(value: unknown, field = ''): unknown {
+    if (this.hidesAssignments && /^(assignment|assigned)$/.test(field)) return 'hidden';
+    if (/^(atMs|createTimestamp|writeTimestamp)$/.test(field)) return Number(value) > 0;
+    if (typeof value === 'bigint') return String(value);
+    if (typeof value === 'string') return this.names.get(value) ?? value;
+    if (value instanceof Map) return this.plain(Array.from(value, ([key, entry]) => ({ key, entry })));
+    if (Array.isArray(value)) {
+      const items = value.map((item) => this.plain(item));
+      if (field === 'stateBatches') return items;
+      // Apache Kafka also lists topics that a member has no partition of any more.
+      return sorted(field === 'topicPartitions' ? items.filter((_, at) => value[at].partitions.length > 0) : items);
+    }
+    if (value === null || typeof value !== 'object') return value;
+    const fields = Object.entries(value).filter(([name]) => !/^(unknownTaggedFields|heartbeatIntervalMs)$/.test(name));
+    return Object.fromEntries(fields.map(([name, entry]) => [name, this.plain(entry, name)]));
+  }
+}
+
+function sorted(items: readonly unknown[]): unknown[] {
+  return items.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
+}
+
+/** The order of a group's records counts, but for the targets of one assignment. */
+function inOneOrder(records: readonly unknown[]): unknown[] {
+  const isTarget = (record: unknown): boolean => (record as { part?: string }).part === 'target';
+  const targets = sorted(records.filter(isTarget)).values();
+  return records.map((record) => (isTarget(record) ? targets.next().value : record));
+}
+
+/** Until the broker has both internal topics, and serves their only partitions. */
+async function awaitCoordinators({ wire }: NodeClient): Promise<void> {
+  for (const [keyType, key] of [[0, 'g'], [2, `g:${unknownTopicId}:0`]] as const) {
+    await eventually(async () => {
+      const found = await wire.call<FindCoordinatorResponse>(apiKey.FindCoordinator, 6, { keyType, coordinatorKeys: [key] });
+      return found.coordinators[0].errorCode === 0;
+    });
+  }
+  await until(async () => {
+    const topics = [{ topicId: unknownTopicId, partitions: [{ partition: -1 }] }];
+    const { results } = await wire.call<ReadShareGroupStateSummaryResponse>(apiKey.ReadShareGroupStateSummary, 1, { groupId: 'g', topics });
+    const { groups } = await wire.call<ShareGroupDescribeResponse>(apiKey.ShareGroupDescribe, 1, { groupIds: ['nobody'] });
+    return results[0].partitions[0].errorCode === errorCode.INVALID_REQUEST && groups[0].errorCode === errorCode.GROUP_ID_NOT_FOUND;
+  });
+}

@@ -192,6 +192,32 @@ const ofGroups: readonly DifferentialCase[] = [
   ...cases('ListGroups', apiKey.ListGroups, 0, 5, () => ({})),
 ];
 
+/** None of these needs a share coordinator, which might still be loading. */
+const ofShareGroups: readonly DifferentialCase[] = [
+  ...cases('ShareGroupDescribe', apiKey.ShareGroupDescribe, 1, 1, () => ({ groupIds: groups })),
+  ...cases('DescribeShareGroupOffsets', apiKey.DescribeShareGroupOffsets, 0, 1, () => ({
+    groups: groups.map((groupId) => ({
+      groupId,
+      topics: ['seen-missing', 'secret', 'secret-missing'].map((topicName) => ({ topicName, partitions: [0] })),
+    })),
+  })),
+  ...[...groups, 'open-share'].flatMap((groupId) => [
+    ...cases(`ShareGroupHeartbeat of ${groupId}`, apiKey.ShareGroupHeartbeat, 1, 1, () => ({
+      groupId,
+      memberId: 'x',
+      subscribedTopicNames: ['open', 'secret'],
+    })),
+    ...cases(`AlterShareGroupOffsets of ${groupId}`, apiKey.AlterShareGroupOffsets, 0, 0, () => ({
+      groupId,
+      topics: ['secret-missing', 'seen-missing', 'open-missing'].map((topicName) => ({ topicName, partitions })),
+    })),
+    ...cases(`DeleteShareGroupOffsets of ${groupId}`, apiKey.DeleteShareGroupOffsets, 0, 0, () => ({
+      groupId,
+      topics: names.map((topicName) => ({ topicName })),
+    })),
+  ]),
+];
+
 const ofTransactions: readonly DifferentialCase[] = [
   ...cases('FindCoordinator of ids', apiKey.FindCoordinator, 4, 6, () => ({ keyType: 1, coordinatorKeys: groups })),
   ...['secret', 'seen'].flatMap((transactionalId) => [
@@ -237,7 +263,7 @@ const ofTransactions: readonly DifferentialCase[] = [
 ];
 
 /** With `firstRules`. */
-export const firstCases: readonly DifferentialCase[] = [...ofTopics, ...ofGroups, ...ofTransactions];
+export const firstCases: readonly DifferentialCase[] = [...ofTopics, ...ofGroups, ...ofShareGroups, ...ofTransactions];
 
 const anyAcl = {
   resourceTypeFilter: 1,

@@ -1,3 +1,4 @@
+import type { TopicSet } from './state-partitions.ts';
 import { groupLimits } from '../../base/limits.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -108,8 +109,9 @@ function beat(context: GroupContext, served: ServedShareGroup, member: ShareMemb
   const { group } = served;
   const change = writeMetadata(served, member, call);
   const isSettled = change === null && served.settled === group.head && served.topicsVersion === context.topics.version;
-  const { isNew, isWaiting, committed } = isSettled ? nothingNew : advance(context, served, change);
+  const { isNew, isWaiting, due } = isSettled ? nothingNew : advance(context, served, change);
   const next = reconcile(context, served, member.id, isNew);
+  const committed = due.length === 0 ? () => {} : initializeSubscribed(context, served, due);
   keepSession(context, served, member.id);
   const isTold =
     call.request.subscribedTopicNames !== null ||
@@ -144,11 +146,19 @@ function writeMetadata(
   return isKnown ? { reason: `${name} changed its subscription` } : { reason: `${name} joined`, joined: [name] };
 }
 
-/** `isNew`: the group has begun an epoch. `isWaiting`: partitions are about to be assigned. */
-const nothingNew = { isNew: false, isWaiting: false, committed: () => {} };
+interface Progress {
+  /** The group has begun an epoch. */
+  readonly isNew: boolean;
+  /** Partitions are about to be assigned. */
+  readonly isWaiting: boolean;
+  /** Partitions that get their state now. */
+  readonly due: readonly TopicSet[];
+}
 
-/** Takes the group a step further: a new epoch, new targets, and state for partitions that have none. */
-function advance(context: GroupContext, served: ServedShareGroup, change: Cause | null): typeof nothingNew {
+const nothingNew: Progress = { isNew: false, isWaiting: false, due: [] };
+
+/** Takes the group a step further: a new epoch, new targets, and a look at the state of its partitions. */
+function advance(context: GroupContext, served: ServedShareGroup, change: Cause | null): Progress {
   const { group } = served;
   const isOpen = (): boolean => group.head.epoch > group.head.assignmentEpoch;
   const lacking = lackingState(context, served);
@@ -159,11 +169,10 @@ function advance(context: GroupContext, served: ServedShareGroup, change: Cause 
     cause = { reason: 'new partitions are ready' };
   const isNew = updateEpoch(context, served, cause);
   updateTargets(context, served);
-  const committed = due.length === 0 ? nothingNew.committed : initializeSubscribed(context, served, due);
   served.settled = lacking.length === 0 && !isOpen() ? group.head : null;
   return {
     isNew,
     isWaiting: lacking.length > 0 || (isOpen() && group.head.partitions.initialized.size > 0),
-    committed,
+    due,
   };
 }

@@ -96,6 +96,8 @@ function writeResult(
   const ready = topics.flatMap((topic) => {
     const wanted = new Set(before.initializing.get(topic.topicId)?.partitions);
     const failed = failures.get(topic.topicId);
+    // If some partitions of a new topic counted, the others would be taken for added ones in the next try.
+    if (triesAgain && failed !== undefined) return [];
     const partitions = topic.partitions.filter((partition) => wanted.has(partition) && failed?.has(partition) !== true);
     return partitions.length === 0 ? [] : [{ ...topic, partitions }];
   });

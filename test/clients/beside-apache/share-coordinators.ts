@@ -1,4 +1,5 @@
 /** The same requests to the coordinators of share groups, ours and Apache Kafka's: answers and records agree. */
+import { isDeepStrictEqual } from 'node:util';
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
@@ -18,11 +19,11 @@ async function compare(t: TestContext, groupId: string, course: (witness: ShareW
       return witness.notes;
     }),
   );
-  for (const [index, note] of theirs.entries()) {
-    const before = theirs.slice(Math.max(index - 12, 0), index + 1).map(([label]) => label);
-    const told = `${groupId}, after\n${before.filter((label) => !label.startsWith('records')).join('\n')}`;
-    assert.deepEqual(ours[index], note, `${told}\nours   ${JSON.stringify(ours[index])}\ntheirs ${JSON.stringify(note)}`);
-  }
+  const differences = theirs.flatMap((note, index) => {
+    const [our, their] = [JSON.stringify(ours[index]?.[1]), JSON.stringify(note[1])];
+    return isDeepStrictEqual(ours[index], note) ? [] : [`step ${index >> 1}, ${note[0]}\nours   ${our}\ntheirs ${their}`];
+  });
+  if (differences.length > 0) assert.fail(differences.slice(0, 4).join('\n'));
   assert.equal(ours.length, theirs.length);
 }
 
@@ -66,10 +67,10 @@ test('share groups and other groups refuse the requests of each other alike', as
       await beat(witness, { memberEpoch, subscribedTopicNames: [name] });
       await commit();
       await witness.ask('OffsetFetch', { groups: [{ groupId, topics: [{ name, partitionIndexes: [0] }] }] }, 9);
-      await witness.ask('OffsetDelete', { groupId, topics });
+      await witness.ask('OffsetDelete', { groupId, topics: [{ name, partitions: [{ partitionIndex: 0 }] }] });
       const protocols = [{ name: 'range', metadata: new Uint8Array(0) }];
       await witness.ask('JoinGroup', { groupId, sessionTimeoutMs: 30_000, protocolType: 'consumer', protocols });
-      for (const api of ['Heartbeat', 'SyncGroup'] as const) await witness.ask(api, { groupId, memberId: 'm' });
+      for (const api of ['Heartbeat', 'SyncGroup'] as const) await witness.ask(api, { groupId, memberId: 'm' }, 4);
       await witness.ask('LeaveGroup', { groupId, members: [{ memberId: 'm' }] });
       for (const version of [5, 6]) await witness.ask('DescribeGroups', { groups: [groupId] }, version);
       await witness.ask('ConsumerGroupDescribe', { groupIds: [groupId] });

@@ -54,8 +54,10 @@ export class ShareWitness {
 
   /** Notes the answer, and the records that it leads to. */
   async ask<Response>(api: keyof typeof apiKey, request: object, version?: number): Promise<Response> {
-    const response = await this.call<Response>(api, request, version);
     const label = `${api} ${JSON.stringify(this.plain(request))}`;
+    const response = await this.call<Response>(api, request, version).catch((cause: unknown) => {
+      throw new Error(`no answer to ${label}`, { cause });
+    });
     this.notes.push([label, this.plain(response)]);
     await this.noteRecords(label);
     return response;
@@ -139,7 +141,7 @@ export class ShareWitness {
     return subsets.find((some) => metadataHash(some, find) === hash) ?? ['unknown'];
   }
 
-  /** Without ids, times, and the order of lists, which in Apache Kafka is that of hash tables. */
+  /** Without ids, times, wording, and the order of lists, which in Apache Kafka is that of hash tables. */
   private plain(value: unknown, field = ''): unknown {
     if (this.hidesAssignments && /^(assignment|assigned)$/.test(field)) return 'hidden';
     if (/^(atMs|createTimestamp|writeTimestamp)$/.test(field)) return Number(value) > 0;
@@ -153,7 +155,7 @@ export class ShareWitness {
       return sorted(field === 'topicPartitions' ? items.filter((_, at) => value[at].partitions.length > 0) : items);
     }
     if (value === null || typeof value !== 'object') return value;
-    const fields = Object.entries(value).filter(([name]) => !/^(unknownTaggedFields|heartbeatIntervalMs)$/.test(name));
+    const fields = Object.entries(value).filter(([name]) => !/^(unknownTaggedFields|heartbeatIntervalMs|errorMessage)$/.test(name));
     return Object.fromEntries(fields.map(([name, entry]) => [name, this.plain(entry, name)]));
   }
 }

@@ -1,0 +1,153 @@
+/** What the comparison with Apache Kafka cannot show: time, failures, and requests that overtake each other. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ServedShareGroup } from '#engine/groups/share/served-share-group.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { idOf } from '../../../../support/clients/made-topics.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { ShareHost, shareCalls } from './share-host.ts';
+
+const { beat, alter, deleteOffsets, deleteGroup } = shareCalls;
+const unavailable = errorCode.COORDINATOR_NOT_AVAILABLE;
+
+function hostWithTopic(): ShareHost {
+  const host = new ShareHost();
+  host.topics.set('a', 2);
+  return host;
+}
+
+function partitionsOf(host: ShareHost, id: string, withJobs = true): readonly number[] {
+  host.ask(beat(id, host.served!.group.members.get(id)!.epoch), withJobs);
+  return host.served!.group.members.get(id)!.assigned.get(idOf('a')) ?? [];
+}
+
+test('a member asks again soon until its partitions have state and the assignment interval has passed', () => {
+  const host = hostWithTopic();
+  host.own.clear();
+  assert.equal(host.ask(beat('m', 0, ['a'])).heartbeatIntervalMs, 500);
+  host.pass(500);
+  assert.deepEqual(host.ask(beat('m', 2)), { memberId: 'm', memberEpoch: 2, heartbeatIntervalMs: 500 });
+  host.pass(500);
+  const assignment = { topicPartitions: [{ topicId: idOf('a'), partitions: [0, 1] }] };
+  assert.deepEqual(host.ask(beat('m', 2)), { memberId: 'm', memberEpoch: 3, heartbeatIntervalMs: 5000, assignment });
+});
+
+test("a group's own intervals count within the broker's limits, and a silent member is removed", () => {
+  const host = hostWithTopic();
+  host.own.set('share.heartbeat.interval.ms', '99000').set('share.session.timeout.ms', '50000');
+  assert.equal(host.ask(beat('m', 0, ['none'])).heartbeatIntervalMs, 15_000);
+  host.restart();
+  host.pass(49_999);
+  assert.equal(host.appends.length, 0);
+  host.pass(1);
+  host.endAppend(errorCode.NOT_ENOUGH_REPLICAS);
+  assert.equal(host.served!.group.state, 'Stable');
+  host.pass(1000);
+  host.settle();
+  host.pass(1_000_000);
+  assert.deepEqual([host.machine.usage.share, host.machine.usage.bytes], [{ Empty: 1, Stable: 0 }, 0]);
+});
+
+test('a full group refuses new members, and keeps those that it has', () => {
+  const host = hostWithTopic();
+  for (let number = 0; number < 200; number++) host.send(beat(`m${number}`, 0, ['none']));
+  assert.equal(host.ask(beat('more', 0, ['a'])).errorCode, errorCode.GROUP_MAX_SIZE_REACHED);
+  assert.equal(host.ask(beat('m0', 0, ['a'])).errorCode, undefined);
+});
+
+test('a topic whose state could not be made is tried again later, and only an added partition begins at its first record', () => {
+  const host = hostWithTopic();
+  host.ask(beat('m', 0, ['a']), false);
+  host.endJob((partition) => (partition === 1 ? unavailable : 0));
+  assert.deepEqual(partitionsOf(host, 'm'), []);
+  assert.deepEqual([...host.states.keys()], ['a-0']);
+  host.pass(30_000);
+  partitionsOf(host, 'm');
+  assert.deepEqual(partitionsOf(host, 'm'), [0, 1]);
+  assert.deepEqual(host.states.get('a-1'), { stateEpoch: 3, startOffset: -1 });
+  host.topics.set('a', 3);
+  partitionsOf(host, 'm');
+  assert.equal(host.states.get('a-2')?.startOffset, 0);
+});
+
+test('a new coordinator initialises at once what the old one left, in an epoch that fences its request', () => {
+  const host = hostWithTopic();
+  host.ask(beat('m', 0, ['a']), false);
+  const [old] = host.restart();
+  partitionsOf(host, 'm');
+  assert.deepEqual(host.states.get('a-0'), { stateEpoch: old.steps[0].start!.stateEpoch + 1, startOffset: -1 });
+  assert.deepEqual(partitionsOf(host, 'm'), [0, 1]);
+});
+
+test('a group stays until its state is deleted, and a second request finishes the deletion', () => {
+  const host = hostWithTopic();
+  host.ask(alter('a', [0, 1], 5n));
+  let results: unknown;
+  host.send(deleteGroup(), (reply) => {
+    results = reply;
+  });
+  host.settle(false);
+  host.endJob((partition) => (partition === 1 ? unavailable : 0));
+  assert.deepEqual([results, [...host.states.keys()]], [[{ groupId: 'g', errorCode: unavailable }], ['a-1']]);
+  host.restart();
+  assert.deepEqual(host.ask(deleteGroup()), [{ groupId: 'g', errorCode: 0 }]);
+  assert.deepEqual([host.states.size, host.load().batched.size], [0, 0]);
+});
+
+test('a topic that was deleted while the group had no coordinator is forgotten', () => {
+  const host = hostWithTopic();
+  host.ask(alter('a', [0], 5n));
+  host.topics.delete('a');
+  host.restart();
+  host.settle();
+  assert.equal(host.served!.group.head.partitions.initialized.size, 0);
+});
+
+/** Members and an administrator, with appends and jobs that fail or come late, and changes of the coordinator. */
+function disturb(host: ShareHost, random: SeededRandom): void {
+  const [member, topic] = [`m${random.below(3)}`, random.oneIn(2) ? 'a' : 'b'];
+  const epoch = host.served?.group.members.get(member)?.epoch ?? 1;
+  const codeOf = (): number => (random.oneIn(8) ? errorCode.NOT_ENOUGH_REPLICAS : 0);
+  const append = (): void => void (host.appends.length > 0 && host.endAppend(codeOf()));
+  const job = (): void => void (host.jobs.length > 0 && host.endJob(codeOf));
+  const steps = [
+    ...[append, append, append, append, append, job, job],
+    () => host.send(beat(member, 0, [topic])),
+    () => host.send(beat(member, epoch)),
+    () => host.send(beat(member, -1)),
+    () => ['m0', 'm1', 'm2'].map((id) => host.send(beat(id, -1))),
+    () => host.send([alter(topic, [random.below(3)], 1n), deleteOffsets(topic), deleteGroup()][random.below(3)]),
+    () => host.pass(random.below(random.oneIn(4) ? 50_000 : 1000)),
+    () => random.oneIn(5) && host.topics.set(topic, host.topics.find(topic)!.partitions + 1),
+    () => random.oneIn(8) && host.restart(),
+  ];
+  steps[random.below(steps.length)]();
+}
+
+const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
+test(`after any course, members get all partitions, each with state, as the log says; MILLRACE_SEED=${firstSeed}`, () => {
+  for (let seed = firstSeed; seed < firstSeed + byLength(150, 20_000); seed++) {
+    const random = new SeededRandom(seed);
+    const host = hostWithTopic();
+    host.topics.set('b', 1);
+    for (let step = 0; step < 150; step++) disturb(host, random);
+    host.settle();
+    assert.equal(host.unanswered.size, 0, `seed ${seed}`);
+    for (let round = 0; round < 3; round++) {
+      host.pass(30_000);
+      host.settle();
+      host.ask(beat('m0', 0, ['a']));
+    }
+    const { members, targets, head } = host.served!.group;
+    const all = Array.from({ length: host.topics.find('a')!.partitions }, (_, partition) => partition);
+    assert.deepEqual(partitionsOf(host, 'm0'), all, `seed ${seed}`);
+    for (const partition of all) assert.ok(host.states.has(`a-${partition}`), `seed ${seed}`);
+    const again = host.load();
+    const { group } = again.batched.get('g') as ServedShareGroup;
+    assert.deepEqual([group.members, group.targets, group.head.epoch], [members, targets, head.epoch], `seed ${seed}`);
+    assert.equal(again.usage.bytes, host.machine.usage.bytes, `seed ${seed}`);
+    host.ask(beat('m0', -1));
+    assert.deepEqual([host.ask(deleteGroup())[0].errorCode, host.machine.usage.bytes], [0, 0], `seed ${seed}`);
+  }
+});

@@ -30,10 +30,24 @@ async function join(port: number, partitions: number): Promise<void> {
 }
 
 /** Takes all records of a partition, and accepts a range of them. The others are released with the session. */
-async function accept(client: NodeClient, topicId: string, partitionIndex: number, first: bigint, last: bigint): Promise<void> {
+async function accept(
+  client: NodeClient,
+  topicId: string,
+  partitionIndex: number,
+  first: bigint,
+  last: bigint,
+): Promise<void> {
   await eventually(async () => {
     const topics = [{ topicId, partitions: [{ partitionIndex }] }];
-    const request = { groupId, memberId, shareSessionEpoch: 0, maxWaitMs: 5000, maxRecords: 100, batchSize: 100, topics };
+    const request = {
+      groupId,
+      memberId,
+      shareSessionEpoch: 0,
+      maxWaitMs: 5000,
+      maxRecords: 100,
+      batchSize: 100,
+      topics,
+    };
     const { responses } = await client.wire.call<ShareFetchResponse>(apiKey.ShareFetch, 1, request);
     return responses[0]?.partitions[0]?.acquiredRecords[0];
   }, `records of partition ${partitionIndex}`);
@@ -48,15 +62,24 @@ async function accept(client: NodeClient, topicId: string, partitionIndex: numbe
 function progress(port: number, partitions: readonly number[]): Promise<string[]> {
   return eventually(async () => {
     const request = { groups: [{ groupId, topics: [{ topicName, partitions }] }] };
-    const { groups } = await callOnce<DescribeShareGroupOffsetsResponse>(port, apiKey.DescribeShareGroupOffsets, 1, request);
+    const { groups } = await callOnce<DescribeShareGroupOffsetsResponse>(
+      port,
+      apiKey.DescribeShareGroupOffsets,
+      1,
+      request,
+    );
     const found = groups[0].topics[0]?.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
-    return found?.every(({ errorCode }) => errorCode === 0) && found.map(({ startOffset, lag }) => `${startOffset}/${lag}`);
+    return (
+      found?.every(({ errorCode }) => errorCode === 0) && found.map(({ startOffset, lag }) => `${startOffset}/${lag}`)
+    );
   });
 }
 
 function describe(port: number) {
   return eventually(async () => {
-    const { groups } = await callOnce<ShareGroupDescribeResponse>(port, apiKey.ShareGroupDescribe, 1, { groupIds: [groupId] });
+    const { groups } = await callOnce<ShareGroupDescribeResponse>(port, apiKey.ShareGroupDescribe, 1, {
+      groupIds: [groupId],
+    });
     return groups[0].errorCode === 0 && groups[0];
   });
 }
@@ -88,7 +111,8 @@ test('each kind of broker uses the share coordinator of the other, and goes on w
   );
   const [theirPort, ourPort] = [cluster.portOf(apache), cluster.portOf(ours)];
   const placed = { [offsetsTopic]: [[ours, apache]], [stateTopic]: [[apache, ours]], [topicName]: [[apache], [ours]] };
-  for (const [name, replicas] of Object.entries(placed)) await eventually(() => isTopicMade(theirPort, name, 1, { replicas }), name);
+  for (const [name, replicas] of Object.entries(placed))
+    await eventually(() => isTopicMade(theirPort, name, 1, { replicas }), name);
   await cluster.informed();
   const clients = [await NodeClient.connect(theirPort, t), await NodeClient.connect(ourPort, t)];
   const { topicId } = (await clients[1].metadata(topicName)).topics[0];
@@ -99,7 +123,10 @@ test('each kind of broker uses the share coordinator of the other, and goes on w
   // Ours coordinates the group, and Apache's broker its state.
   await until(async () => {
     const topics = [{ topicName, partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0n })) }];
-    const answer = await callOnce<AlterShareGroupOffsetsResponse>(ourPort, apiKey.AlterShareGroupOffsets, 0, { groupId, topics });
+    const answer = await callOnce<AlterShareGroupOffsetsResponse>(ourPort, apiKey.AlterShareGroupOffsets, 0, {
+      groupId,
+      topics,
+    });
     return answer.responses[0]?.partitions.every(({ errorCode }) => errorCode === 0) === true;
   });
   await join(ourPort, 2);

@@ -37,9 +37,20 @@ test('acknowledged writes of share state outlast the pruning of their log, and a
   });
   for (let offset = 0n; offset < 12n; offset++) {
     const stateBatches = [{ firstOffset: offset + 5n, lastOffset: offset + 5n, deliveryState: 2, deliveryCount: 1 }];
-    const partitions = numbers.map((partition) => ({ partition, stateEpoch: 99, startOffset: offset >> 2n, stateBatches }));
-    const { results } = await client.wire.call<WriteShareGroupStateResponse>(apiKey.WriteShareGroupState, 1, { groupId, topics: [{ topicId, partitions }] });
-    assert.deepEqual(results[0].partitions.map(({ errorCode }) => errorCode), numbers.map(() => 0));
+    const partitions = numbers.map((partition) => ({
+      partition,
+      stateEpoch: 99,
+      startOffset: offset >> 2n,
+      stateBatches,
+    }));
+    const { results } = await client.wire.call<WriteShareGroupStateResponse>(apiKey.WriteShareGroupState, 1, {
+      groupId,
+      topics: [{ topicId, partitions }],
+    });
+    assert.deepEqual(
+      results[0].partitions.map(({ errorCode }) => errorCode),
+      numbers.map(() => 0),
+    );
   }
   for (const partition of [0, 1]) await until(async () => (await client.offset(shareStateTopic, partition, -2)) > 0);
 
@@ -48,18 +59,29 @@ test('acknowledged writes of share state outlast the pruning of their log, and a
   client = await NodeClient.connect(node.port, t);
   const states = await eventually(async () => {
     const topics = [{ topicId, partitions: numbers.map((partition) => ({ partition })) }];
-    const { results } = await client.wire.call<ReadShareGroupStateResponse>(apiKey.ReadShareGroupState, 0, { groupId, topics });
+    const { results } = await client.wire.call<ReadShareGroupStateResponse>(apiKey.ReadShareGroupState, 0, {
+      groupId,
+      topics,
+    });
     return results[0].partitions.every(({ errorCode }) => errorCode === 0) && results[0].partitions;
   });
   assert.deepEqual(
-    states.map(({ startOffset, stateBatches }) => [startOffset, ...stateBatches.map((batch) => `${batch.firstOffset}-${batch.lastOffset}`)]),
+    states.map(({ startOffset, stateBatches }) => [
+      startOffset,
+      ...stateBatches.map((batch) => `${batch.firstOffset}-${batch.lastOffset}`),
+    ]),
     numbers.map(() => [2n, '5-16']),
   );
 
   await client.deleteTopics(['jobs']);
   for (const partition of [0, 1]) {
     await eventually(async () => {
-      const left = await readKeyed(client.wire, shareStateTopic, partition, await client.offset(shareStateTopic, partition, -2));
+      const left = await readKeyed(
+        client.wire,
+        shareStateTopic,
+        partition,
+        await client.offset(shareStateTopic, partition, -2),
+      );
       return left.length === 1 && left[0].value === null;
     }, 'only the last tombstone is left');
   }

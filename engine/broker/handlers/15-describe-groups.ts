@@ -76,9 +76,10 @@ function inVersion(
 ): Init<DescribedGroup> {
   const { groupId = '', errorCode: code = 0 } = group;
   const isMissing = code === errorCode.GROUP_ID_NOT_FOUND;
-  if (isMissing && version >= missingSince)
+  if (isMissing && version >= missingSince) {
     return { ...group, errorMessage: group.errorMessage ?? `Group ${groupId} not found.` };
-  const told = isMissing ? { ...group, errorCode: 0 } : group;
+  }
+  const told = isMissing ? { ...group, errorCode: 0, errorMessage: null } : group;
   const isTold = told.errorCode === undefined || told.errorCode === 0;
   return withOperations && isTold ? { ...told, authorizedOperations: operationBits(access, 'Group', groupId) } : told;
 }

@@ -65,12 +65,21 @@ function writeRestart(served: ServedGroup, member: ConsumerMember): void {
   served.write({ kind: 'current', groupId: served.group.id, of: member.id, value });
 }
 
-/** Removes a member that sent nothing, or did not follow its target, for too long. */
-export function fence(context: GroupContext, served: ServedGroup, memberId: string, reason: string): void {
+/**
+ * Removes a member that sent nothing, or did not follow its target, for too long. `isExcused`: a request that waited
+ * before this decision has made up for it.
+ */
+export function fence(
+  context: GroupContext,
+  served: ServedGroup,
+  memberId: string,
+  reason: string,
+  isExcused = () => false,
+): void {
   decide(context, served, {
     run: () => {
       const member = served.group.members.get(memberId);
-      if (member === undefined) return () => {};
+      if (member === undefined || isExcused()) return () => {};
       return removeMembers(context, served, [member], { reason, timedOut: [nameOf(member)] });
     },
     refuse: () => {

@@ -82,7 +82,8 @@ export function fenceTimer(
     const late = served.group.members.get(memberId);
     if (late === undefined || (name === 'revocation' && !isRevoking(late))) return;
     const timeoutMs = name === 'session' ? sessionTimeoutMs(context, served, memberId) : late.rebalanceTimeoutMs;
-    fence(context, served, memberId, `${nameOf(late)} ${fault} for ${secondsText(timeoutMs)}`);
+    const hasNewSession = (): boolean => name === 'session' && Number.isFinite(served.knownTimer(memberId, name)?.atMs);
+    fence(context, served, memberId, `${nameOf(late)} ${fault} for ${secondsText(timeoutMs)}`, hasNewSession);
   });
 }
 

@@ -1,4 +1,3 @@
-import type { TopicSet } from './state-partitions.ts';
 import { groupLimits } from '../../base/limits.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -17,6 +16,7 @@ import { listOf } from './records.ts';
 import { ServedShareGroup } from './served-share-group.ts';
 import { heartbeatIntervalMs } from './settings.ts';
 import { newShareMember, type ShareMember } from './share-group.ts';
+import type { TopicSet } from './state-partitions.ts';
 import { hasUnassigned, reconcile, updateTargets } from './targets.ts';
 
 type Reply = ShareGroupReplies['shareHeartbeat'];

@@ -1,7 +1,8 @@
 /** The same requests to the coordinators of share groups, ours and Apache Kafka's: answers and records agree. */
-import { isDeepStrictEqual } from 'node:util';
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ShareWitness, unknownTopicId } from '../../support/apache/share-witness.ts';
@@ -11,7 +12,11 @@ import { nodes } from './pair.ts';
 
 const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
 
-async function compare(t: TestContext, groupId: string, course: (witness: ShareWitness) => Promise<void>): Promise<void> {
+async function compare(
+  t: TestContext,
+  groupId: string,
+  course: (witness: ShareWitness) => Promise<void>,
+): Promise<void> {
   const [theirs, ours] = await Promise.all(
     [nodes.theirs, nodes.ours].map(async ({ port }) => {
       const witness = await ShareWitness.start(port, groupId, t);
@@ -21,7 +26,9 @@ async function compare(t: TestContext, groupId: string, course: (witness: ShareW
   );
   const differences = theirs.flatMap((note, index) => {
     const [our, their] = [JSON.stringify(ours[index]?.[1]), JSON.stringify(note[1])];
-    return isDeepStrictEqual(ours[index], note) ? [] : [`step ${index >> 1}, ${note[0]}\nours   ${our}\ntheirs ${their}`];
+    return isDeepStrictEqual(ours[index], note)
+      ? []
+      : [`step ${index >> 1}, ${note[0]}\nours   ${our}\ntheirs ${their}`];
   });
   if (differences.length > 0) assert.fail(differences.slice(0, 4).join('\n'));
   assert.equal(ours.length, theirs.length);
@@ -36,7 +43,13 @@ test('malformed requests about share groups are refused alike', async (t) => {
   await compare(t, 'malformed', async (witness) => {
     const { groupId } = witness;
     const subscribedTopicNames = ['none'];
-    for (const fields of [{ memberId: '' }, { memberId: ' ' }, { memberId: 'm'.repeat(37) }, { groupId: '' }, { rackId: '' }]) {
+    for (const fields of [
+      { memberId: '' },
+      { memberId: ' ' },
+      { memberId: 'm'.repeat(37) },
+      { groupId: '' },
+      { rackId: '' },
+    ]) {
       await beat(witness, { subscribedTopicNames, ...fields });
     }
     for (const memberEpoch of [-2, -1, 0, 1]) await beat(witness, { memberEpoch, subscribedTopicNames: [] });
@@ -44,11 +57,22 @@ test('malformed requests about share groups are refused alike', async (t) => {
     for (const id of ['', groupId]) {
       await witness.ask('AlterShareGroupOffsets', { groupId: id, topics: [] });
       await witness.ask('DeleteShareGroupOffsets', { groupId: id, topics: [] });
-      for (const topics of [[], [{ topicId: unknownTopicId, partitions: [] }], [{ topicId: unknownTopicId, partitions: [{}] }]]) {
+      for (const topics of [
+        [],
+        [{ topicId: unknownTopicId, partitions: [] }],
+        [{ topicId: unknownTopicId, partitions: [{}] }],
+      ]) {
         for (const api of stateApis) await witness.ask(api, { groupId: id, topics });
       }
     }
-    const keys = ['', 'g', `:${unknownTopicId}:0`, 'g:topic:0', `g:${unknownTopicId}:x`, `g:${unknownTopicId}:2147483648`];
+    const keys = [
+      '',
+      'g',
+      `:${unknownTopicId}:0`,
+      'g:topic:0',
+      `g:${unknownTopicId}:x`,
+      `g:${unknownTopicId}:2147483648`,
+    ];
     await witness.ask('FindCoordinator', { keyType: 2, coordinatorKeys: keys });
     await witness.ask('FindCoordinator', { keyType: 2, coordinatorKeys: [`g:${unknownTopicId}:0`] }, 5);
   });
@@ -62,7 +86,13 @@ test('share groups and other groups refuse the requests of each other alike', as
     await witness.setTopic(name, 1);
     const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 1n }] }];
     const commit = () => witness.ask('OffsetCommit', { groupId, generationIdOrMemberEpoch: -1, topics }, 9);
-    const asConsumer = { groupId, memberId: 'c', rebalanceTimeoutMs: 1000, subscribedTopicNames: [name], topicPartitions: [] };
+    const asConsumer = {
+      groupId,
+      memberId: 'c',
+      rebalanceTimeoutMs: 1000,
+      subscribedTopicNames: [name],
+      topicPartitions: [],
+    };
     for (const memberEpoch of [0, -1]) {
       await beat(witness, { memberEpoch, subscribedTopicNames: [name] });
       await commit();
@@ -74,7 +104,8 @@ test('share groups and other groups refuse the requests of each other alike', as
       await witness.ask('LeaveGroup', { groupId, members: [{ memberId: 'm' }] });
       for (const version of [5, 6]) await witness.ask('DescribeGroups', { groups: [groupId] }, version);
       await witness.ask('ConsumerGroupDescribe', { groupIds: [groupId] });
-      for (const epoch of [0, 1, -1]) await witness.ask('ConsumerGroupHeartbeat', { ...asConsumer, memberEpoch: epoch });
+      for (const epoch of [0, 1, -1])
+        await witness.ask('ConsumerGroupHeartbeat', { ...asConsumer, memberEpoch: epoch });
       await witness.ask('DeleteGroups', { groupsNames: [groupId] });
     }
     await commit();
@@ -116,8 +147,13 @@ test(`random requests to the share coordinator, MILLRACE_SEED=${firstSeed}`, asy
         const api = stateApis[[0, 1, 1, 2, 2, 2, 2, 2, 2, 4, 4, random.below(5)][random.below(12)]!]!;
         const epoch = (): number => (step >> 4) + (random.oneIn(5) ? random.below(3) - 1 : 0);
         const partition = random.oneIn(10) ? random.below(4) - 1 : random.below(2);
-        const partitions = [{ partition, stateEpoch: epoch(), leaderEpoch: epoch(), ...randomWrite(random, step >> 2) }];
-        await witness.ask(api, { groupId, topics: [{ topicId: random.oneIn(30) ? unknownTopicId : topicId, partitions }] });
+        const partitions = [
+          { partition, stateEpoch: epoch(), leaderEpoch: epoch(), ...randomWrite(random, step >> 2) },
+        ];
+        await witness.ask(api, {
+          groupId,
+          topics: [{ topicId: random.oneIn(30) ? unknownTopicId : topicId, partitions }],
+        });
       }
       // One request with so many writes that a snapshot lies among them.
       const named = { partition: 0, stateEpoch: 99, leaderEpoch: 99 };
@@ -142,7 +178,8 @@ async function groupCourse(witness: ShareWitness, random: SeededRandom, memberCo
   const member = async (fieldsOf: (epoch: number) => object): Promise<void> => {
     const memberId = `m${random.below(memberCount)}`;
     const epoch = epochs.get(memberId);
-    const fields = epoch === undefined && !random.oneIn(8) ? { subscribedTopicNames: someNames() } : fieldsOf(epoch ?? 1);
+    const fields =
+      epoch === undefined && !random.oneIn(8) ? { subscribedTopicNames: someNames() } : fieldsOf(epoch ?? 1);
     const { errorCode, memberEpoch } = await beat(witness, { memberId, ...fields });
     if (errorCode === 0 && memberEpoch > 0) epochs.set(memberId, memberEpoch);
     else if (errorCode === 0) epochs.delete(memberId);
@@ -174,7 +211,11 @@ async function groupCourse(witness: ShareWitness, random: SeededRandom, memberCo
     async () => {
       await empty();
       // Apache Kafka records a topic for ever as being initialised if none of its named partitions exists.
-      const starts = () => [...new Set([0, ...partitions()])].map((partitionIndex) => ({ partitionIndex, startOffset: BigInt(random.below(9)) }));
+      const starts = () =>
+        [...new Set([0, ...partitions()])].map((partitionIndex) => ({
+          partitionIndex,
+          startOffset: BigInt(random.below(9)),
+        }));
       const topics = someNames().map((topicName) => ({ topicName, partitions: starts() }));
       const choice = random.below(4);
       if (choice === 0) await witness.ask('DeleteGroups', { groupsNames: [groupId] });
@@ -187,6 +228,8 @@ async function groupCourse(witness: ShareWitness, random: SeededRandom, memberCo
 test(`random courses of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
-    await compare(t, `course-${seed}`, (witness) => groupCourse(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1));
+    await compare(t, `course-${seed}`, (witness) =>
+      groupCourse(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1),
+    );
   }
 });

@@ -42,13 +42,20 @@ export class ShareWitness {
     const witness = new ShareWitness(await NodeClient.connect(port, t), port, groupId);
     await awaitCoordinators(witness.client);
     const configs = [{ name: 'share.assignment.interval.ms', configOperation: 0, value: '0' }];
-    await witness.call('IncrementalAlterConfigs', { resources: [{ resourceType: 32, resourceName: groupId, configs }] });
-    for (const topic of [offsetsTopic, shareStateTopic]) witness.next.set(topic, await witness.client.offset(topic, 0, -1));
+    await witness.call('IncrementalAlterConfigs', {
+      resources: [{ resourceType: 32, resourceName: groupId, configs }],
+    });
+    for (const topic of [offsetsTopic, shareStateTopic])
+      witness.next.set(topic, await witness.client.offset(topic, 0, -1));
     await informed([port]);
     return witness;
   }
 
-  call<Response>(api: keyof typeof apiKey, request: object, version = apiRow(apiKey[api])!.maxVersion): Promise<Response> {
+  call<Response>(
+    api: keyof typeof apiKey,
+    request: object,
+    version = apiRow(apiKey[api])!.maxVersion,
+  ): Promise<Response> {
     return this.client.wire.call<Response>(apiKey[api], version, request);
   }
 
@@ -68,11 +75,19 @@ export class ShareWitness {
     const known = this.topics.get(name);
     if (partitions === 0) await this.client.deleteTopics([name]);
     else if (known === undefined) await this.client.createTopic(name, partitions);
-    else await this.call('CreatePartitions', { topics: [{ name, count: partitions, assignments: null }], timeoutMs: 60_000 });
+    else
+      await this.call('CreatePartitions', {
+        topics: [{ name, count: partitions, assignments: null }],
+        timeoutMs: 60_000,
+      });
     // Apache's coordinators get an image after the rest of the broker, but before it gets the next.
-    const configs = [{ name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: `${6000 + this.notes.length}` }];
+    const configs = [
+      { name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: `${6000 + this.notes.length}` },
+    ];
     await informed([this.port]);
-    await this.call('IncrementalAlterConfigs', { resources: [{ resourceType: 32, resourceName: this.groupId, configs }] });
+    await this.call('IncrementalAlterConfigs', {
+      resources: [{ resourceType: 32, resourceName: this.groupId, configs }],
+    });
     await informed([this.port]);
     if (partitions === 0) this.topics.delete(name);
     else {
@@ -155,7 +170,9 @@ export class ShareWitness {
       return sorted(field === 'topicPartitions' ? items.filter((_, at) => value[at].partitions.length > 0) : items);
     }
     if (value === null || typeof value !== 'object') return value;
-    const fields = Object.entries(value).filter(([name]) => !/^(unknownTaggedFields|heartbeatIntervalMs|errorMessage)$/.test(name));
+    const fields = Object.entries(value).filter(
+      ([name]) => !/^(unknownTaggedFields|heartbeatIntervalMs|errorMessage)$/.test(name),
+    );
     return Object.fromEntries(fields.map(([name, entry]) => [name, this.plain(entry, name)]));
   }
 }
@@ -173,16 +190,30 @@ function inOneOrder(records: readonly unknown[]): unknown[] {
 
 /** Until the broker has both internal topics, and serves their only partitions. */
 async function awaitCoordinators({ wire }: NodeClient): Promise<void> {
-  for (const [keyType, key] of [[0, 'g'], [2, `g:${unknownTopicId}:0`]] as const) {
+  for (const [keyType, key] of [
+    [0, 'g'],
+    [2, `g:${unknownTopicId}:0`],
+  ] as const) {
     await eventually(async () => {
-      const found = await wire.call<FindCoordinatorResponse>(apiKey.FindCoordinator, 6, { keyType, coordinatorKeys: [key] });
+      const found = await wire.call<FindCoordinatorResponse>(apiKey.FindCoordinator, 6, {
+        keyType,
+        coordinatorKeys: [key],
+      });
       return found.coordinators[0].errorCode === 0;
     });
   }
   await until(async () => {
     const topics = [{ topicId: unknownTopicId, partitions: [{ partition: -1 }] }];
-    const { results } = await wire.call<ReadShareGroupStateSummaryResponse>(apiKey.ReadShareGroupStateSummary, 1, { groupId: 'g', topics });
-    const { groups } = await wire.call<ShareGroupDescribeResponse>(apiKey.ShareGroupDescribe, 1, { groupIds: ['nobody'] });
-    return results[0].partitions[0].errorCode === errorCode.INVALID_REQUEST && groups[0].errorCode === errorCode.GROUP_ID_NOT_FOUND;
+    const { results } = await wire.call<ReadShareGroupStateSummaryResponse>(apiKey.ReadShareGroupStateSummary, 1, {
+      groupId: 'g',
+      topics,
+    });
+    const { groups } = await wire.call<ShareGroupDescribeResponse>(apiKey.ShareGroupDescribe, 1, {
+      groupIds: ['nobody'],
+    });
+    return (
+      results[0].partitions[0].errorCode === errorCode.INVALID_REQUEST &&
+      groups[0].errorCode === errorCode.GROUP_ID_NOT_FOUND
+    );
   });
 }

@@ -13,7 +13,10 @@ function slowly(batches: readonly StateBatch[], startOffset: number): StateBatch
       .sort((a, b) => b.deliveryCount - a.deliveryCount || b.deliveryState - a.deliveryState);
     if (best === undefined) continue;
     const last = all.at(-1);
-    const goesOn = last?.lastOffset === offset - 1 && last.deliveryCount === best.deliveryCount && last.deliveryState === best.deliveryState;
+    const goesOn =
+      last?.lastOffset === offset - 1 &&
+      last.deliveryCount === best.deliveryCount &&
+      last.deliveryState === best.deliveryState;
     all.push({ ...best, firstOffset: goesOn ? all.pop()!.firstOffset : offset, lastOffset: offset });
   }
   return all;
@@ -32,6 +35,9 @@ test(`each record gets the highest count, then the highest state; MILLRACE_SEED=
   for (let round = 0; round < 2000; round++) {
     const [old, added, startOffset] = [some(), some(), random.below(20) - 1];
     assert.deepEqual(tidied(old, startOffset), slowly(old, startOffset));
-    assert.deepEqual(combined(tidied(old, -1), tidied(added, -1), startOffset), slowly([...old, ...added], startOffset));
+    assert.deepEqual(
+      combined(tidied(old, -1), tidied(added, -1), startOffset),
+      slowly([...old, ...added], startOffset),
+    );
   }
 });

@@ -12,7 +12,12 @@ import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 const config = { updatesPerSnapshot: 3, writeTimeoutMs: 5000, pruneIntervalMs: 60_000, coldIntervalMs: 100_000 };
 const topicId = idOf('a');
 const keyOf = (partition: number) => ({ groupId: 'g', topicId, partition });
-const initialize = (partition: number, stateEpoch = 1): StateStep => ({ op: 'initialize', key: keyOf(partition), stateEpoch, startOffset: 0 });
+const initialize = (partition: number, stateEpoch = 1): StateStep => ({
+  op: 'initialize',
+  key: keyOf(partition),
+  stateEpoch,
+  startOffset: 0,
+});
 const read = (partition: number, leaderEpoch = 0): StateStep => ({ op: 'read', key: keyOf(partition), leaderEpoch });
 
 function accept(partition: number, offset: number, startOffset = -1): StateStep {
@@ -34,7 +39,12 @@ class Host {
 
   /** A new machine that has read the log. `tailFrom`: the high watermark, if it lies below the end. */
   load(tailFrom = -1): ShareStateMachine {
-    const machine = new ShareStateMachine({ logger: new MemoryLogger(), config, partitionCount: () => this.partitions, written: () => {} });
+    const machine = new ShareStateMachine({
+      logger: new MemoryLogger(),
+      config,
+      partitionCount: () => this.partitions,
+      written: () => {},
+    });
     for (let offset = this.logStart; offset < this.log.length; offset++) {
       if (offset === tailFrom) machine.beginTail();
       const { key, value } = encodeStateRecord(this.log[offset]);
@@ -92,7 +102,9 @@ test('steps that arrive during an append are written together, and nothing is an
   assert.deepEqual([first(), ...later.map((codes) => codes())], [[0], [0], undefined, undefined]);
   assert.equal(host.appending?.length, 2);
   host.end();
-  assert.deepEqual(host.answers.get(4)![1].stateBatches, [{ firstOffset: 1, lastOffset: 2, deliveryState: 2, deliveryCount: 1 }]);
+  assert.deepEqual(host.answers.get(4)![1].stateBatches, [
+    { firstOffset: 1, lastOffset: 2, deliveryState: 2, deliveryCount: 1 },
+  ]);
 });
 
 test('a failed append changes nothing, and a late one counts although its callers were refused', () => {
@@ -103,7 +115,10 @@ test('a failed append changes nothing, and a late one counts although its caller
   assert.deepEqual([failed(), host.call(read(0))()], [[unavailable, unavailable], [errorCode.INVALID_REQUEST]]);
   const late = [host.call(initialize(0)), host.call(initialize(1))];
   host.pass(config.writeTimeoutMs);
-  assert.deepEqual([...late, host.call(read(0))].map((codes) => codes()), [[unavailable], [unavailable], [unavailable]]);
+  assert.deepEqual(
+    [...late, host.call(read(0))].map((codes) => codes()),
+    [[unavailable], [unavailable], [unavailable]],
+  );
   host.end();
   assert.deepEqual(host.call(read(0), read(1))(), [0, errorCode.INVALID_REQUEST]);
 });
@@ -111,7 +126,8 @@ test('a failed append changes nothing, and a late one counts although its caller
 test('a batch that is too large is divided, and only a record that is too large by itself fails', () => {
   const host = new Host();
   const codes = host.call(initialize(0), initialize(1), initialize(2), initialize(3));
-  while (host.appending !== null) host.end(host.appending.some(({ key }) => key.partition === 2) ? errorCode.MESSAGE_TOO_LARGE : 0);
+  while (host.appending !== null)
+    host.end(host.appending.some(({ key }) => key.partition === 2) ? errorCode.MESSAGE_TOO_LARGE : 0);
   assert.deepEqual(codes(), [0, 0, errorCode.UNKNOWN_SERVER_ERROR, 0]);
 });
 
@@ -125,7 +141,10 @@ test('calls wait for records beyond the high watermark, and are refused when the
   const lost = [host.call(accept(0, 2)), host.call(read(0))];
   host.machine.unload(host.now);
   host.settle();
-  assert.deepEqual([waiting(), ...lost.map((codes) => codes())], [[0], [errorCode.NOT_COORDINATOR], [errorCode.NOT_COORDINATOR]]);
+  assert.deepEqual(
+    [waiting(), ...lost.map((codes) => codes())],
+    [[0], [errorCode.NOT_COORDINATOR], [errorCode.NOT_COORDINATOR]],
+  );
 });
 
 test('a resting share partition is repeated once, so that the log can be pruned; a deleted topic leaves no state', () => {
@@ -148,7 +167,12 @@ test('a resting share partition is repeated once, so that the log can be pruned;
 test('a share partition with too many batches for one snapshot is refused', () => {
   const host = new Host();
   host.run(initialize(0));
-  const stateBatches = Array.from({ length: 40_001 }, (_, at) => ({ firstOffset: 2 * at, lastOffset: 2 * at, deliveryState: 2, deliveryCount: 1 }));
+  const stateBatches = Array.from({ length: 40_001 }, (_, at) => ({
+    firstOffset: 2 * at,
+    lastOffset: 2 * at,
+    deliveryState: 2,
+    deliveryCount: 1,
+  }));
   const change = { stateEpoch: 1, leaderEpoch: 0, startOffset: 0, deliveryCompleteCount: 0, stateBatches };
   assert.deepEqual(host.call({ op: 'write', key: keyOf(0), change })(), [errorCode.INVALID_REQUEST]);
 });
@@ -181,7 +205,10 @@ test(`damaged records are read or refused with a ProtocolError; MILLRACE_SEED=${
     const damaged = random.oneIn(3) ? key : value;
     damaged[random.below(damaged.length)] = random.below(256);
     try {
-      const record = decodeStateRecord(key, value.subarray(0, random.oneIn(4) ? random.below(value.length) : undefined));
+      const record = decodeStateRecord(
+        key,
+        value.subarray(0, random.oneIn(4) ? random.below(value.length) : undefined),
+      );
       if (record !== null) encodeStateRecord(record);
     } catch (error) {
       assert.ok(error instanceof ProtocolError, String(error));

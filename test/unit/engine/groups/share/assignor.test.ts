@@ -8,7 +8,11 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 type Targets = ReadonlyMap<string, AssignedPartitions>;
 
-function assign(subscriptions: ReadonlyMap<string, string[]>, assignable: AssignedPartitions, before: Targets = new Map()): Targets {
+function assign(
+  subscriptions: ReadonlyMap<string, string[]>,
+  assignable: AssignedPartitions,
+  before: Targets = new Map(),
+): Targets {
   const members = Array.from(subscriptions, ([memberId, subscribed]) => {
     return { memberId, subscribed, assignment: before.get(memberId) ?? new Map() };
   });
@@ -18,7 +22,12 @@ function assign(subscriptions: ReadonlyMap<string, string[]>, assignable: Assign
 const placesOf = (target: AssignedPartitions | undefined, topics: readonly string[]): string[] =>
   topics.flatMap((topic) => target?.get(topic)?.map((partition) => `${topic}-${partition}`) ?? []);
 
-function assertEven(targets: Targets, members: readonly string[], topics: readonly string[], assignable: AssignedPartitions): void {
+function assertEven(
+  targets: Targets,
+  members: readonly string[],
+  topics: readonly string[],
+  assignable: AssignedPartitions,
+): void {
   const all = placesOf(assignable, topics);
   const held = members.map((member) => placesOf(targets.get(member), topics));
   if (members.length === 0) return;
@@ -35,16 +44,22 @@ test(`partitions have equally many members, and loads are even, whatever came be
   let targets: Targets = new Map();
   for (let round = 0; round < byLength(600, 50_000); round++) {
     const topics = ['a', 'b', 'c'].slice(0, 1 + random.below(3));
-    const assignable = new Map(topics.map((topic) => [topic, allPartitions(random.below(8)).filter(() => !random.oneIn(6))]));
+    const assignable = new Map(
+      topics.map((topic) => [topic, allPartitions(random.below(8)).filter(() => !random.oneIn(6))]),
+    );
     const areAlike = random.oneIn(2);
-    const members = allPartitions(1 + random.below(20)).filter(() => !random.oneIn(8)).map((number) => `m${number}`);
+    const members = allPartitions(1 + random.below(20))
+      .filter(() => !random.oneIn(8))
+      .map((number) => `m${number}`);
     const subscriptions = new Map(members.map((id) => [id, topics.filter(() => areAlike || random.oneIn(2))]));
     targets = assign(subscriptions, assignable, targets);
     const subscribers = (topic: string): string[] => members.filter((id) => subscriptions.get(id)!.includes(topic));
     const used = topics.filter((topic) => subscribers(topic).length > 0);
-    if (used.every((topic) => subscribers(topic).length === members.length)) assertEven(targets, members, used, assignable);
+    if (used.every((topic) => subscribers(topic).length === members.length))
+      assertEven(targets, members, used, assignable);
     else for (const topic of used) assertEven(targets, subscribers(topic), [topic], assignable);
-    for (const [id, target] of targets) assert.ok(target.keys().every((topic) => subscriptions.get(id)!.includes(topic)));
+    for (const [id, target] of targets)
+      assert.ok(target.keys().every((topic) => subscriptions.get(id)!.includes(topic)));
     assert.deepEqual(assign(subscriptions, assignable, targets), targets, 'nothing moves without a reason');
   }
 });
@@ -54,13 +69,22 @@ test('a new member takes partitions from others, which get no new ones', () => {
   const subscriptions = (count: number) => new Map(allPartitions(count).map((number) => [`m${number}`, ['a']]));
   const before = assign(subscriptions(3), assignable);
   const after = assign(subscriptions(4), assignable, before);
-  for (const [id, target] of before) assert.ok(after.get(id)!.get('a')!.every((partition) => target.get('a')!.includes(partition)));
+  for (const [id, target] of before)
+    assert.ok(
+      after
+        .get(id)!
+        .get('a')!
+        .every((partition) => target.get('a')!.includes(partition)),
+    );
   assert.equal(after.get('m3')!.get('a')!.length, 2);
 });
 
 test('a thousand members share one partition, or a hundred thousand', () => {
   const subscriptions = new Map(allPartitions(1000).map((number) => [`m${number}`, ['a']]));
-  for (const [count, load] of [[1, 1], [100_000, 100]]) {
+  for (const [count, load] of [
+    [1, 1],
+    [100_000, 100],
+  ]) {
     const targets = assign(subscriptions, new Map([['a', allPartitions(count)]]));
     assert.ok(targets.values().every((target) => target.get('a')!.length === load));
   }

@@ -10,7 +10,12 @@ import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 const config = {
   ...{ minSessionTimeoutMs: 1, maxSessionTimeoutMs: 60_000, initialRebalanceDelayMs: 0, maxSize: 10 },
-  ...{ offsetMetadataMaxLength: 10, commitTimeoutMs: 5000, offsetsRetentionMs: 60_000, retentionCheckIntervalMs: 60_000 },
+  ...{
+    offsetMetadataMaxLength: 10,
+    commitTimeoutMs: 5000,
+    offsetsRetentionMs: 60_000,
+    retentionCheckIntervalMs: 60_000,
+  },
 };
 
 type Append = Extract<GroupEffect, { kind: 'append' }>;
@@ -36,7 +41,12 @@ export class ShareHost {
   /** A machine that has read the log. */
   load(): GroupMachine {
     const machine = new GroupMachine({
-      ...{ logger: new MemoryLogger(), topics: this.topics, config: () => config, consumerConfig: () => consumerConfig },
+      ...{
+        logger: new MemoryLogger(),
+        topics: this.topics,
+        config: () => config,
+        consumerConfig: () => consumerConfig,
+      },
       ...{ newUuid: () => '', newMemberId: () => '', count: () => {} },
       settings: () => ({ ...defaultSettings, own: this.own }),
     });
@@ -94,7 +104,8 @@ export class ShareHost {
     const failures = new Map<string, Map<number, StateOutcome>>();
     for (const { key, start } of job.steps) {
       const [code, name] = [codeOf(key.partition), `${this.topics.nameOf(key.topicId)}-${key.partition}`];
-      if (code !== 0) failures.set(key.topicId, (failures.get(key.topicId) ?? new Map()).set(key.partition, stateResult(code)));
+      if (code !== 0)
+        failures.set(key.topicId, (failures.get(key.topicId) ?? new Map()).set(key.partition, stateResult(code)));
       else if (start === undefined) this.states.delete(name);
       else this.states.set(name, start);
     }
@@ -134,7 +145,13 @@ export const shareCalls = {
     api: 'alterShareOffsets' as const,
     request: {
       groupId: 'g',
-      topics: [{ topicName, partitions: indexes.map((partitionIndex) => ({ partitionIndex, startOffset, ...noTags })), ...noTags }],
+      topics: [
+        {
+          topicName,
+          partitions: indexes.map((partitionIndex) => ({ partitionIndex, startOffset, ...noTags })),
+          ...noTags,
+        },
+      ],
       ...noTags,
     },
   }),

@@ -9,12 +9,17 @@ import { checkDescribeShareOffsets, checkShareState } from '#engine/security/che
 const noTags = { unknownTaggedFields: [] };
 
 function allowing(...permissions: readonly string[]): CheckContext {
-  const allows = (operation: string, _resource: string, name: string): boolean => permissions.includes(`${operation} ${name}`);
+  const allows = (operation: string, _resource: string, name: string): boolean =>
+    permissions.includes(`${operation} ${name}`);
   return { access: { ...freeAccess, isFree: false, allows }, version: 1 } as unknown as CheckContext;
 }
 
 test('only nodes of the cluster reach share state', () => {
-  const request = { groupId: 'g', topics: [{ topicId: 't', partitions: [{ partition: 3, ...noTags }], ...noTags }], ...noTags };
+  const request = {
+    groupId: 'g',
+    topics: [{ topicId: 't', partitions: [{ partition: 3, ...noTags }], ...noTags }],
+    ...noTags,
+  };
   assert.deepEqual(checkShareState(request, allowing('ClusterAction kafka-cluster')), { request });
   const checked = checkShareState(request, allowing('Read g', 'Alter kafka-cluster'));
   assert.ok('answer' in checked);
@@ -27,8 +32,11 @@ test('a request for all offsets of a share group gets only the topics that its c
   const checked = checkDescribeShareOffsets({ groups, ...noTags }, allowing('Describe g', 'Describe a'));
   assert.ok('request' in checked);
   assert.deepEqual(checked.request.groups, [groups[1]]);
-  assert.deepEqual(checked.complete!({ groups: [{ groupId: 'g', topics: [{ topicName: 'a' }, { topicName: 'b' }] }] }).groups, [
-    { groupId: 'secret', errorCode: errorCode.GROUP_AUTHORIZATION_FAILED },
-    { groupId: 'g', topics: [{ topicName: 'a' }] },
-  ]);
+  assert.deepEqual(
+    checked.complete!({ groups: [{ groupId: 'g', topics: [{ topicName: 'a' }, { topicName: 'b' }] }] }).groups,
+    [
+      { groupId: 'secret', errorCode: errorCode.GROUP_AUTHORIZATION_FAILED },
+      { groupId: 'g', topics: [{ topicName: 'a' }] },
+    ],
+  );
 });

@@ -10,7 +10,13 @@ const keyOf = (partition: number, groupId = 'g') => ({ groupId, topicId: 'a', pa
 
 function change(offset: number, leaderEpoch = 0) {
   const stateBatches = [{ firstOffset: offset, lastOffset: offset, deliveryState: 2, deliveryCount: 1 }];
-  return { stateEpoch: 1, leaderEpoch, startOffset: offset % 2 === 0 ? offset : -1, deliveryCompleteCount: offset, stateBatches };
+  return {
+    stateEpoch: 1,
+    leaderEpoch,
+    startOffset: offset % 2 === 0 ? offset : -1,
+    deliveryCompleteCount: offset,
+    stateBatches,
+  };
 }
 
 /** A client whose requests the test answers. */

@@ -41,6 +41,7 @@ const commands: Readonly<Record<string, () => Promise<{ readonly run: Command }>
   'kafka-share-consumer-perf-test': () => import('./kafka-share-consumer-perf-test.ts'),
   'kafka-share-groups': () => import('./kafka-share-groups.ts'),
   'kafka-storage': () => import('./kafka-storage.ts'),
+  'kafka-streams-groups': () => import('./kafka-streams-groups.ts'),
   'kafka-topics': () => import('./kafka-topics.ts'),
   'kafka-transactions': () => import('./kafka-transactions.ts'),
   'kafka-verifiable-consumer': () => import('./kafka-verifiable-consumer.ts'),

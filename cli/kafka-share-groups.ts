@@ -7,7 +7,7 @@ import type { Command } from './kit/command.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
-import { describeShareGroups, listShareGroups, shareGroupStates } from './share-groups/describe.ts';
+import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
 import { resetShareOffsets } from './share-groups/reset.ts';
 
@@ -37,12 +37,12 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
 };
 
 async function carryOut(client: Client, { action, parsed }: ShareGroupsOptions, output: Output): Promise<void> {
-  if (action === 'list') return listShareGroups(client, parsed, output);
+  if (action === 'list') return listGroupsInStates(client, parsed, output);
   if (action === 'reset-offsets') return resetShareOffsets(client, parsed.value('group')!, parsed, output);
   if (action === 'delete-offsets') {
     return deleteShareOffsets(client, parsed.value('group')!, parsed.values('topic'), output);
   }
-  const groups = parsed.has('all-groups') ? (await shareGroupStates(client)).keys() : new Set(parsed.values('group'));
+  const groups = parsed.has('all-groups') ? (await groupStates(client)).keys() : new Set(parsed.values('group'));
   if (action === 'delete') return deleteShareGroups(client, [...groups], output);
   return describeShareGroups(client, [...groups].sort(), parsed, output);
 }

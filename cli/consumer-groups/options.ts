@@ -17,6 +17,25 @@ export const resetScenarios = [
   'from-file',
 ] as const;
 
+/** What `--reset-offsets` takes. */
+export const scenarioOptions: OptionProgram['options'] = [
+  { name: 'dry-run', help: 'With --reset-offsets: show the new offsets and change nothing.' },
+  { name: 'execute', help: 'With --reset-offsets: set the new offsets.' },
+  { name: 'export', help: 'With --reset-offsets: print the new offsets as CSV, for --from-file.' },
+  { name: 'to-earliest', help: 'To the first record.' },
+  { name: 'to-latest', help: 'To the end.' },
+  { name: 'to-current', help: 'To the present offset.' },
+  { name: 'to-offset', value: 'offset', help: 'To this offset.' },
+  { name: 'shift-by', value: 'count', help: 'Forth by so many offsets, or back by a negative number.' },
+  {
+    name: 'to-datetime',
+    value: 'time',
+    help: 'To the first record since YYYY-MM-DDThh:mm:ss.sss, in UTC unless a zone follows.',
+  },
+  { name: 'by-duration', value: 'duration', help: 'To the first record of the last PnDTnHnMnS.' },
+  { name: 'from-file', value: 'file', help: 'To the offsets in a CSV file, as --export prints them.' },
+];
+
 const program: OptionProgram = {
   summary: 'List, describe and delete consumer groups, and change their offsets.',
   options: [
@@ -54,21 +73,7 @@ const program: OptionProgram = {
     },
     { name: 'verbose', help: 'With --describe: more columns.' },
     { name: 'timeout', value: 'ms', help: 'How long a call may take.' },
-    { name: 'dry-run', help: 'With --reset-offsets: show the new offsets and change nothing.' },
-    { name: 'execute', help: 'With --reset-offsets: set the new offsets.' },
-    { name: 'export', help: 'With --reset-offsets: print the new offsets as CSV, for --from-file.' },
-    { name: 'to-earliest', help: 'To the first record.' },
-    { name: 'to-latest', help: 'To the end.' },
-    { name: 'to-current', help: 'To the present offset.' },
-    { name: 'to-offset', value: 'offset', help: 'To this offset.' },
-    { name: 'shift-by', value: 'count', help: 'Forth by so many offsets, or back by a negative number.' },
-    {
-      name: 'to-datetime',
-      value: 'time',
-      help: 'To the first record since YYYY-MM-DDThh:mm:ss.sss, in UTC unless a zone follows.',
-    },
-    { name: 'by-duration', value: 'duration', help: 'To the first record of the last PnDTnHnMnS.' },
-    { name: 'from-file', value: 'file', help: 'To the offsets in a CSV file, as --export prints them.' },
+    ...scenarioOptions,
     { name: 'validate-regex', value: 'pattern', help: 'Say whether brokers take this regular expression.' },
   ],
 };

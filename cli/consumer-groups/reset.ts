@@ -58,7 +58,7 @@ async function partitionsOf(client: Client, group: string, parsed: ParsedOptions
   throw new OptionError('One of the reset scopes should be defined: --all-topics, --topic.');
 }
 
-async function fromPlans(client: Client, plans: GroupPlans, group: string, output: Output) {
+export async function fromPlans(client: Client, plans: GroupPlans, group: string, output: Output) {
   const plan = plans.get(group);
   if (plan === undefined) {
     output.say(`\nError: No reset plan for group ${group} found.`);

@@ -7,11 +7,11 @@ import { deleteShareGroupOffsets } from '../../client/share-groups.ts';
 import type { Output } from '../consumer-groups/describe.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { exceptionText } from '../kit/exception-text.ts';
-import { shareGroupStates } from './describe.ts';
+import { groupStates } from './describe.ts';
 
 /** Brokers delete groups of any type by the same request, so the type is looked at first. */
 export async function deleteShareGroups(client: Client, groups: readonly string[], { say }: Output): Promise<void> {
-  const states = await shareGroupStates(client);
+  const states = await groupStates(client);
   const deleted: string[] = [];
   const failures: string[] = [];
   for (const group of groups) {

@@ -8,11 +8,16 @@ import { absent, columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
 
 /** A title, the least width, and the cell of a row. A column that is too narrow for a cell grows if `grows` says so. */
-type Column<Row> = readonly [title: string, width: number, cell: (row: Row) => string | number | null, grows?: true];
+export type Column<Row> = readonly [
+  title: string,
+  width: number,
+  cell: (row: Row) => string | number | null,
+  grows?: true,
+];
 
-const states = ['Stable', 'Dead', 'Empty'];
+const shareGroups = { type: 'share', states: ['Stable', 'Dead', 'Empty'] };
 
-function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
+export function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
   const cells = rows.map((row) => columns.map(([, , cell]) => String(cell(row) ?? absent)));
   const widths = columns.map(([, width, , grows], index) =>
     columnWidth(grows ? cells.map((row) => row[index]!) : [], width),
@@ -20,22 +25,27 @@ function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): st
   return [columns.map(([title]) => title), ...cells].map((row) => tableRow(row, widths)).join('\n');
 }
 
-/** The state of each share group, by name. */
-export async function shareGroupStates(client: Client): Promise<Map<string, string>> {
-  const groups = (await client.admin.groups()).filter(({ groupType }) => groupType.toLowerCase() === 'share');
+/** The state of each group of a type, by name. */
+export async function groupStates(client: Client, type = 'share'): Promise<Map<string, string>> {
+  const groups = (await client.admin.groups()).filter(({ groupType }) => groupType.toLowerCase() === type);
   return new Map(
     groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)).map((each) => [each.groupId, each.groupState]),
   );
 }
 
 /** Throws OptionError for states that there are not. */
-export async function listShareGroups(client: Client, parsed: ParsedOptions, { say }: Output): Promise<void> {
+export async function listGroupsInStates(
+  client: Client,
+  parsed: ParsedOptions,
+  { say }: Output,
+  { type, states } = shareGroups,
+): Promise<void> {
   const text = parsed.value('state') ?? '';
   const asked = text === '' ? null : text.split(',').map((each) => each.trim().toLowerCase());
   if (asked?.some((each) => !states.some((state) => state.toLowerCase() === each))) {
     throw new OptionError(`Invalid state list '${text}'. Valid states are: ${states.join(', ')}`);
   }
-  const groups = [...(await shareGroupStates(client))].filter(
+  const groups = [...(await groupStates(client, type))].filter(
     ([, state]) => asked?.includes(state.toLowerCase()) ?? true,
   );
   const columns: Column<[string, string]>[] = [

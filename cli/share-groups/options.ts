@@ -68,13 +68,13 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
   return { action: requireOneAction(parsed, actions, text), parsed };
 }
 
-function refusal(action: string, text: string): OptionError {
+export function refusal(action: string, text: string): OptionError {
   return new OptionError(`Option [${action}] ${text}`);
 }
 
-function refuseUnavailable(parsed: ParsedOptions): void {
+export function refuseUnavailable(parsed: ParsedOptions, more: readonly string[] = []): void {
   if (parsed.has('describe')) return;
-  const given = ['members', 'offsets', 'verbose', ...(parsed.has('list') ? [] : ['state'])].filter((name) =>
+  const given = ['members', 'offsets', 'verbose', ...more, ...(parsed.has('list') ? [] : ['state'])].filter((name) =>
     parsed.has(name),
   );
   if (given.length === 0) return;
@@ -83,16 +83,16 @@ function refuseUnavailable(parsed: ParsedOptions): void {
   );
 }
 
-function requireAny(parsed: ParsedOptions, action: string, names: readonly string[]): void {
+export function requireAny(parsed: ParsedOptions, action: string, names: readonly string[]): void {
   if (names.some((name) => parsed.has(name))) return;
   const shown = names.toSorted().map((name) => `[${name}]`);
   throw refusal(action, `takes one of these options: ${shown.join(', ')}`);
 }
 
-function checkDescribe(parsed: ParsedOptions): void {
+export function checkDescribe(parsed: ParsedOptions, views = ['members', 'offsets', 'state']): void {
   requireAny(parsed, 'describe', ['group', 'all-groups']);
-  if (['members', 'offsets', 'state'].filter((name) => parsed.has(name)).length > 1) {
-    throw refusal('describe', 'takes at most one of these options: [members], [offsets], [state]');
+  if (views.filter((name) => parsed.has(name)).length > 1) {
+    throw refusal('describe', `takes at most one of these options: [${views.join('], [')}]`);
   }
   if (parsed.value('state') !== undefined) throw refusal('describe', 'does not take a value for [state]');
 }

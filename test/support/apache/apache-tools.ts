@@ -44,6 +44,7 @@ export const tool = {
   shareGroups: 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
   metadataQuorum: 'org.apache.kafka.tools.MetadataQuorumCommand',
   producerPerfTest: 'org.apache.kafka.tools.ProducerPerformance',
+  streamsGroups: 'org.apache.kafka.tools.streams.StreamsGroupCommand',
   topics: 'org.apache.kafka.tools.TopicCommand',
   verifiableProducer: 'org.apache.kafka.tools.VerifiableProducer',
   verifiableConsumer: 'org.apache.kafka.tools.VerifiableConsumer',

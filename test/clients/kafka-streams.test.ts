@@ -1,15 +1,19 @@
 /** Kafka Streams with exactly_once_v2: a word count that is killed counts each word once. */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { type Client, connect } from '../../client/client.ts';
+import { rebalancesOf } from '../../client/groups.ts';
+import { describeStreamsGroup } from '../../client/streams-groups.ts';
 import { startBroker } from '../../embed/index.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
+import { byLength, isLongRun } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -21,28 +25,36 @@ const artifacts = [
 const lines = 600;
 const words = ['one', 'two', 'three'];
 
+/** One instance of the application, with its directory of state. */
+class WordCount {
+  output = '';
+  private readonly t: TestContext;
+  private readonly program: readonly string[];
+
+  constructor(t: TestContext, classpath: string, address: string, ...properties: string[]) {
+    const source = join(import.meta.dirname, '../support/apache/java/WordCount.java');
+    const state = tempDirFor(t, 'millrace-streams-');
+    this.t = t;
+    this.program = [...javaProgram(source, classpath), address, state, 'lines', 'counts', ...properties];
+  }
+
+  start(): ChildProcess {
+    const child = spawn('java', [...javaFlags(), ...this.program]);
+    dieWithUs(child);
+    this.t.after(() => child.kill('SIGKILL'));
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (this.output += chunk));
+    return child;
+  }
+}
+
 test('words are counted once, although the application is killed and started again', async (t) => {
   const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
   if (classpath === null) return;
   const topics = { lines: { partitions: 2 }, counts: { partitions: 2 } };
   await using broker = await startBroker({ topics });
   await using client = await connect({ bootstrap: broker.address });
-  const state = tempDirFor(t, 'millrace-streams-');
-  const program = [
-    ...javaProgram(join(import.meta.dirname, '../support/apache/java/WordCount.java'), classpath),
-    broker.address,
-    state,
-    'lines',
-    'counts',
-  ];
-  let output = '';
-  const start = (): ChildProcess => {
-    const child = spawn('java', [...javaFlags(), ...program]);
-    dieWithUs(child);
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
-    return child;
-  };
-  let application = start();
+  const counter = new WordCount(t, classpath, broker.address);
+  let application = counter.start();
   const write = (count: number) =>
     broker.produce(
       'lines',
@@ -54,9 +66,9 @@ test('words are counted once, although the application is killed and started aga
     application.kill('SIGKILL');
     await once(application, 'exit');
     await write(lines / 2);
-    application = start();
+    application = counter.start();
     await until(async () => {
-      assert.equal(application.exitCode, null, output);
+      assert.equal(application.exitCode, null, counter.output);
       const counts = await countsIn(client);
       return words.every((word) => (counts.get(word) ?? 0) >= lines);
     });
@@ -64,6 +76,68 @@ test('words are counted once, although the application is killed and started aga
   } finally {
     application.kill('SIGKILL');
   }
+});
+
+const streamsGroupProperties = {
+  'group.streams.initial.rebalance.delay.ms': '0',
+  'group.streams.min.heartbeat.interval.ms': '500',
+  'group.streams.heartbeat.interval.ms': '500',
+  'group.streams.min.session.timeout.ms': '10000',
+  'group.streams.session.timeout.ms': '10000',
+  'group.streams.acceptable.recovery.lag': '50',
+  'group.streams.topology.description.plugin.class': 'built-in',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
+};
+
+test('in a streams group a store warms up on a second instance, and words are counted once when one is killed', async (t) => {
+  const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
+  if (classpath === null) return;
+  const topics = { lines: { partitions: 2 }, counts: { partitions: 2 } };
+  await using broker = await startBroker({ topics, properties: streamsGroupProperties });
+  await using client = await connect({ bootstrap: broker.address });
+  const own = ['group.protocol=streams', 'statestore.cache.max.bytes=0'];
+  const instances = [0, 1].map(() => new WordCount(t, classpath, broker.address, ...own));
+  const running = [instances[0]!.start()];
+  const letters = [...'abcdefgh'];
+  let written = 0;
+  const write = async (): Promise<void> => {
+    await broker.produce('lines', Array(lines).fill(letters.join(' ')));
+    written += lines;
+  };
+  const awaitThat = (isSo: () => Promise<boolean>): Promise<void> =>
+    until(() => {
+      for (const [index, { exitCode }] of running.entries()) assert.equal(exitCode, null, instances[index]!.output);
+      return isSo();
+    }, String(isSo));
+  const counted = async (): Promise<void> => {
+    const isCounted = (counts: Map<string, number>) => letters.every((letter) => (counts.get(letter) ?? 0) >= written);
+    await awaitThat(async () => isCounted(await countsIn(client)));
+    assert.deepEqual(await countsIn(client), new Map(letters.map((letter) => [letter, written])));
+  };
+  const shared = () =>
+    awaitThat(async () => {
+      const { groupState, members } = await describeStreamsGroup(client, 'word-count');
+      return groupState === 'Stable' && members.map(({ assignment }) => assignment.activeTasks.length).join() === '2,2';
+    });
+  await write();
+  await counted();
+  running.push(instances[1]!.start());
+  await shared();
+  const reasons = (await rebalancesOf(client, 'word-count'))!.map(({ reason }) => reason);
+  assert.ok(reasons.includes('task 1_1 has warmed up'), reasons.join('\n'));
+  const { topologyDescription } = await describeStreamsGroup(client, 'word-count', { withDescription: true });
+  assert.equal(topologyDescription?.subtopologies.length, 2);
+  for (let round = 0; round < byLength(1, 4); round++) {
+    const index = round % 2;
+    await write();
+    running[index]!.kill('SIGKILL');
+    await once(running[index]!, 'exit');
+    await write();
+    if (isLongRun) running[index] = instances[index]!.start();
+    await counted();
+    if (isLongRun) await shared();
+  }
+  for (const child of running) child.kill('SIGKILL');
 });
 
 /** The last count of each word that is committed. */

@@ -70,7 +70,12 @@ export class Twins {
 
   describe(groupId: string): Promise<StreamsGroupDescribeResponse> {
     const request = { groupIds: [groupId], includeAuthorizedOperations: true, includeTopologyDescription: true };
-    return this.same(apiKey.StreamsGroupDescribe, 1, request);
+    // Apache Kafka shows the partitions of internal topics only after a later record; `randomTopology` compares them.
+    return this.same<StreamsGroupDescribeResponse>(apiKey.StreamsGroupDescribe, 1, request, (answer) => {
+      const parts = answer.groups[0]!.topology?.subtopologies ?? [];
+      for (const topic of parts.flatMap((part) => part.stateChangelogTopics)) topic.partitions = 0;
+      return answer;
+    });
   }
 
   /** Joins again and again, until neither misses topics that are being created. */
@@ -183,6 +188,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
   await twins.same(apiKey.StreamsGroupHeartbeat, 1, request, codes);
   const [theirs, ours] = await twins.settle(request, [statusCode.missingInternalTopics]);
   assert.deepEqual([ours!.status, ours!.activeTasks], [theirs!.status, theirs!.activeTasks], json(request));
+  await twins.each(apiKey.StreamsGroupHeartbeat, 1, { ...request, memberId: 'b' });
   const topologyOf = ({ groups }: StreamsGroupDescribeResponse) => [groups[0]!.groupState, groups[0]!.topology];
   await twins.same(apiKey.StreamsGroupDescribe, 1, { groupIds: [groupId] }, topologyOf);
 }

@@ -4,7 +4,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 import { areReplicasEven, checkReplicas } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { drawSetup, drawTransactionSetup, type Setup } from './cluster/setup.ts';
+import { drawSetup, drawStreamsSetup, drawTransactionSetup, firstStreamsSeed, type Setup } from './cluster/setup.ts';
 import { Course } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { beginFault } from './faults/kinds.ts';
@@ -139,7 +139,8 @@ class Simulation {
   constructor(world: World, options: SimulationOptions) {
     this.#world = world;
     this.#options = options;
-    const setup = setupFrom(world.chance(), options);
+    const isOfStreams = options.withData === true && options.seed >= firstStreamsSeed;
+    const setup = isOfStreams ? drawStreamsSetup(world.chance()) : setupFrom(world.chance(), options);
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     this.plan = drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);

@@ -34,6 +34,8 @@ export interface Setup {
   readonly dataSegmentBytes: number;
   /** Consumer groups that commit offsets of that topic. */
   readonly groups: number;
+  /** They are streams groups. */
+  readonly areStreams?: boolean;
   /** Partitions of `__consumer_offsets`. */
   readonly groupPartitions: number;
   /** Brokers make `__consumer_offsets` when they are asked for a coordinator; else it is made small, so that it is compacted. */
@@ -136,6 +138,26 @@ function topicProperties(keys: string, partitions: number): [string, string][] {
     [`${keys}.num.partitions`, String(partitions)],
     [`${keys}.replication.factor`, '3'],
   ];
+}
+
+const streamsProperties = [
+  ['group.streams.min.session.timeout.ms', '500'],
+  ['group.streams.session.timeout.ms', '1500'],
+  ['group.streams.min.heartbeat.interval.ms', '100'],
+  ['group.streams.heartbeat.interval.ms', '300'],
+  ['group.streams.assignment.interval.ms', '100'],
+  ['group.streams.initial.rebalance.delay.ms', '200'],
+  ['group.streams.num.standby.replicas', '1'],
+  ['group.streams.num.warmup.replicas', '1'],
+  ['group.streams.acceptable.recovery.lag', '0'],
+] as const;
+
+/** Seeds with data from this one on have a streams group, and no other groups. */
+export const firstStreamsSeed = 1_000_001;
+
+export function drawStreamsSetup(random: SeededRandom): Setup {
+  const setup = withGroups(drawSetup(random, true), random);
+  return { ...setup, groups: 1, areStreams: true, properties: new Map([...setup.properties, ...streamsProperties]) };
 }
 
 function withGroups(setup: Setup, random: SeededRandom): Setup {

@@ -9,6 +9,7 @@ import { GroupClient } from './group-client.ts';
 import { GroupProcess } from './group-process.ts';
 import { GroupModel, type MemberProcess } from './member-process.ts';
 import { PartitionMoves } from './partition-moves.ts';
+import { StreamsProcess } from './streams-process.ts';
 
 /** Lives of the client's machine before this number are other clients. */
 const firstLife = 10;
@@ -35,7 +36,7 @@ export class Groups {
   #commitsBefore: readonly number[] = [];
 
   constructor(cluster: Cluster, client: AdminClient) {
-    const { groups, dataPartitions } = cluster.setup;
+    const { groups, dataPartitions, areStreams = false } = cluster.setup;
     this.#cluster = cluster;
     // Where there are no groups, others draw what they would without them.
     const random = groups === 0 ? new SeededRandom(0) : cluster.world.chance();
@@ -43,8 +44,8 @@ export class Groups {
     this.#moves = new PartitionMoves(cluster, client, random);
     this.#groups = Array.from({ length: groups }, (_, index) => new GroupModel(`group${index}`, dataPartitions));
     const chosen = new SeededRandom(cluster.world.seed);
-    this.#newProtocol = new Set(this.#groups.filter(() => chosen.oneIn(3)));
-    for (const group of this.#newProtocol) group.isMigrating = chosen.oneIn(2);
+    this.#newProtocol = new Set(this.#groups.filter(() => areStreams || chosen.oneIn(3)));
+    for (const group of this.#newProtocol) group.isMigrating = !areStreams && chosen.oneIn(2);
     this.#places = this.#groups.flatMap((group) =>
       Array.from({ length: 2 + random.below(3) }, (_, index): Place => {
         return { group, instanceId: random.oneIn(3) ? `instance${index}` : null, process: null };
@@ -95,7 +96,8 @@ export class Groups {
     const { group, instanceId } = place;
     const number = ++this.#lives;
     const isClassic = group.isMigrating && instanceId === null && this.#random.oneIn(2);
-    const OfGroup = this.#newProtocol.has(group) ? ConsumerProcess : GroupProcess;
+    const OfNewProtocol = this.#cluster.setup.areStreams === true ? StreamsProcess : ConsumerProcess;
+    const OfGroup = this.#newProtocol.has(group) ? OfNewProtocol : GroupProcess;
     const Process = isClassic ? ClassicConsumerProcess : OfGroup;
     const process = new Process({
       cluster: this.#cluster,

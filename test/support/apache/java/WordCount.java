@@ -7,7 +7,7 @@ import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Counts words exactly once: BOOTSTRAP, STATE DIRECTORY, INPUT, OUTPUT. Ends when it is killed. */
+/** Counts words exactly once: BOOTSTRAP, STATE DIRECTORY, INPUT, OUTPUT, further KEY=VALUE. Ends when it is killed. */
 public final class WordCount {
   public static void main(String[] arguments) {
     Properties properties = new Properties();
@@ -22,6 +22,14 @@ public final class WordCount {
     properties.put("auto.offset.reset", "earliest");
     properties.put("session.timeout.ms", 6000);
     properties.put("heartbeat.interval.ms", 500);
+    for (String pair : Arrays.copyOfRange(arguments, 4, arguments.length)) {
+      properties.put(pair.split("=")[0], pair.split("=")[1]);
+    }
+    if ("streams".equals(properties.get("group.protocol"))) {
+      // The broker decides these.
+      properties.remove("session.timeout.ms");
+      properties.remove("heartbeat.interval.ms");
+    }
     StreamsBuilder builder = new StreamsBuilder();
     builder.<String, String>stream(arguments[2])
         .flatMapValues(line -> Arrays.asList(line.split(" ")))

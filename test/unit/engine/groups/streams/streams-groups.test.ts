@@ -1,0 +1,153 @@
+/** What depends on time, limits or restarts. Answers and records are compared with Apache Kafka's in test/clients. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { streamsLimits } from '#engine/groups/streams/limits.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import * as descriptionCodec from '#engine/protocol/generated/streams-group-topology-description-update-request.js';
+import { descriptionStatus, nodeType, statusCode } from '#engine/protocol/streams-calls.ts';
+import { reading } from '../../../../support/clients/streams-threads.ts';
+import { StreamsWorld, shown, whole } from './streams-world.ts';
+
+const all = '0_0 0_1 0_2 0_3 1_0 1_1';
+const codes = ({ status }: ReturnType<StreamsWorld['beat']>) => status?.map((each) => each.statusCode);
+
+test('the first members wait for the initial delay, and later ones for the assignment interval', () => {
+  const world = new StreamsWorld();
+  world.configs.clear();
+  const [a, b, c] = [world.thread('a'), world.thread('b'), world.thread('c')];
+  assert.deepEqual(codes(world.beat(a)), [statusCode.assignmentDelayed]);
+  world.pass(2999);
+  world.rounds(a, b);
+  assert.equal(shown(a), '');
+  world.pass(1);
+  assert.equal(world.describe().groupState, 'Reconciling');
+  world.rounds(a, b);
+  assert.deepEqual([a.tasks.size, b.tasks.size], [3, 3]);
+  assert.deepEqual(codes(world.beat(c)), [statusCode.assignmentDelayed]);
+  world.pass(1000);
+  world.rounds(a, b, c);
+  assert.equal(c.tasks.size, 2);
+});
+
+test('a member is removed when its session ends, or when it does not give tasks up in time', () => {
+  for (const isSilent of [true, false]) {
+    const world = new StreamsWorld();
+    const [a, b] = [world.thread('a'), world.thread('b')];
+    world.beat(a, { rebalanceTimeoutMs: 60_000 });
+    const stubborn = a.heartbeat();
+    for (let second = 0; second < (isSilent ? 45 : 60); second += 5) {
+      world.beat(b);
+      assert.equal(shown(b), '');
+      if (!isSilent) world.call(world.heartbeatOf(stubborn));
+      world.pass(5000);
+    }
+    world.beat(b);
+    assert.equal(shown(b), all);
+    assert.match(world.machine.rebalances.of('g').at(-1)!.reason, isSilent ? /no heartbeat/ : /did not give tasks up/);
+  }
+});
+
+test('a group waits for its topics, and loses its tasks when they no longer fit', () => {
+  const world = new StreamsWorld();
+  const a = world.thread('a');
+  for (const name of ['in', 'changes']) world.topics.delete(name);
+  assert.deepEqual(codes(world.beat(a)), [statusCode.missingSourceTopics]);
+  const listed = (state: string) => world.call({ api: 'listGroups', statesFilter: [state], typesFilter: [] }).length;
+  assert.deepEqual(['NotReady', 'not_ready', 'Stable'].map(listed), [1, 1, 0]);
+  world.topics.set('in', 4);
+  const { missing } = world.call(world.heartbeatOf(a.heartbeat()));
+  assert.deepEqual(
+    missing?.map(({ name, partitions }) => [name, partitions]),
+    [['changes', 4]],
+  );
+  world.topics.set('changes', 4);
+  world.rounds(a);
+  assert.equal(shown(a), all);
+  world.topics.set('in', 5);
+  assert.deepEqual(codes(world.beat(a)), [statusCode.incorrectlyPartitionedTopics]);
+  assert.equal(shown(a), '');
+});
+
+test('another thread computes a large assignment, again if that fails', () => {
+  const world = new StreamsWorld(6000, 1);
+  const a = world.thread('a', 'instance');
+  world.beat(a);
+  world.release(errorCode.UNKNOWN_SERVER_ERROR);
+  world.rounds(a);
+  assert.deepEqual([world.describe().groupState, world.held.length], ['Assigning', 1]);
+  world.beat(a, { memberEpoch: -2 });
+  const again = world.thread('a-again', 'instance');
+  world.beat(again);
+  world.release();
+  world.beat(again);
+  assert.equal(again.tasks.size, 6001);
+});
+
+test('topologies beyond the limits, or with faults, are refused and leave no group', () => {
+  const part = reading('0', ['in']);
+  const many = (count: number) => Array.from({ length: count }, (_, index) => reading(String(index), ['in']));
+  const faults = [
+    [many(streamsLimits.subtopologies + 1), /1000 subtopologies/],
+    [many(501), /50000 tasks/],
+    [[reading('0', Array(streamsLimits.topicMentions + 1).fill('in'))], /20000 topics/],
+    [[reading('0'.repeat(101), ['in'])], /100 characters/],
+    [[part, part], /twice/],
+    [[{ ...part, copartitionGroups: [{ sourceTopics: [1] }] }], /does not read/],
+    [[{ ...part, repartitionSourceTopics: [{ name: 'r', partitions: -1 }] }], /cannot have -1/],
+  ] as const;
+  const world = new StreamsWorld(100);
+  for (const [subtopologies, reason] of faults) {
+    const answer = world.beat(world.thread('a'), { topology: { subtopologies } });
+    assert.equal(answer.errorCode, errorCode.STREAMS_INVALID_TOPOLOGY);
+    assert.match(answer.errorMessage!, reason);
+  }
+  assert.deepEqual([world.machine.batched.size, world.machine.usage.bytes], [0, 0]);
+});
+
+test('one member at a time is asked for a description, which outlives the coordinator', () => {
+  const world = new StreamsWorld();
+  const [a, b] = [world.thread('a'), world.thread('b')];
+  const isAsked = (thread = a) => world.beat(thread).topologyDescriptionRequired;
+  assert.deepEqual([isAsked(a), isAsked(b)], [true, false]);
+  world.pass(30_000);
+  assert.deepEqual([isAsked(b), isAsked(a)], [true, false]);
+  const send = (name: string, type: number = nodeType.source, count = 1) => {
+    const nodes = Array.from({ length: count }, () => ({ name, nodeType: type, sourceTopics: ['in'] }));
+    const given = {
+      groupId: 'g',
+      memberId: 'b',
+      topologyDescription: { subtopologies: [{ subtopologyId: '0', nodes }] },
+    };
+    return world.call({ api: 'streamsDescription', request: whole(descriptionCodec, given, 0) }).errorCode;
+  };
+  assert.equal(send('source', 9), errorCode.INVALID_REQUEST);
+  assert.equal(send('x'.repeat(30_000), nodeType.source, 20), errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED);
+  assert.equal(world.describe().topologyDescriptionStatus, descriptionStatus.notStored);
+  assert.equal(send('source'), undefined);
+  world.restart(true);
+  assert.equal(world.describe().topologyDescription?.subtopologies?.[0]?.nodes?.[0]?.name, 'source');
+  assert.equal(isAsked(), false);
+});
+
+test('a request to shut down reaches all members, and ends with the last of them', () => {
+  const world = new StreamsWorld();
+  const [a, b] = [world.thread('a'), world.thread('b')];
+  world.rounds(a, b);
+  world.beat(a, { memberEpoch: -1, shutdownApplication: true });
+  assert.deepEqual(codes(world.beat(b)), [statusCode.shutdownApplication]);
+  world.pass(45_000);
+  assert.deepEqual(codes(world.beat(world.thread('c'))), []);
+});
+
+test('a group without members expires with its offsets', () => {
+  const world = new StreamsWorld();
+  const a = world.thread('a');
+  world.rounds(a);
+  world.commit(a, 5n);
+  world.beat(a, { memberEpoch: -1 });
+  assert.equal(world.machine.offsets.size, 4);
+  for (let day = 0; day < 3; day++) world.pass(86_400_000);
+  assert.deepEqual([world.machine.offsets.size, world.machine.usage.bytes], [0, 0]);
+  world.restart();
+  assert.equal(world.describe().errorCode, errorCode.GROUP_ID_NOT_FOUND);
+});

@@ -1,0 +1,201 @@
+/** A machine of groups with its log, its topics and its clock, and threads of one application. */
+import assert from 'node:assert/strict';
+import { decodeGroupRecord, encodeGroupRecord } from '#engine/groups/group-records.ts';
+import { GroupMachine } from '#engine/groups/machine.ts';
+import { assignTasks } from '#engine/groups/streams/sticky.ts';
+import { inRole, partitionOf, subtopologyOf, type Task } from '#engine/groups/streams/tasks.ts';
+import type { GroupEffect } from '#engine/groups/types.ts';
+import { brokerKeys } from '#engine/metadata/config/definitions.ts';
+import { parseValues } from '#engine/metadata/config/values.ts';
+import * as commitCodec from '#engine/protocol/generated/offset-commit-request.js';
+import * as beatCodec from '#engine/protocol/generated/streams-group-heartbeat-request.js';
+import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { consumerConfig, MadeTopics } from '../../../../support/clients/made-topics.ts';
+import { type Beat, reading, StreamsThread } from '../../../../support/clients/streams-threads.ts';
+import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
+
+interface Codec<Given, Whole> {
+  encode(writer: Writer, message: Given, version: number): void;
+  decode(reader: Reader, version: number): Whole;
+}
+
+/** A request with all of its fields. */
+export function whole<Given, Whole>(codec: Codec<Given, Whole>, request: NoInfer<Given>, version: number): Whole {
+  const writer = new Writer();
+  codec.encode(writer, request, version);
+  return codec.decode(new Reader(writer.toBytes()), version);
+}
+
+const dayMs = 86_400_000;
+const groupConfig = {
+  ...{ minSessionTimeoutMs: 1, maxSessionTimeoutMs: dayMs, initialRebalanceDelayMs: 0, maxSize: 10 },
+  ...{ offsetMetadataMaxLength: 10, commitTimeoutMs: 5000, offsetsRetentionMs: dayMs, retentionCheckIntervalMs: dayMs },
+};
+const broker = parseValues(
+  brokerKeys,
+  new Map([
+    ['process.roles', 'broker'],
+    ['node.id', '1'],
+    ['controller.listener.names', 'CONTROLLER'],
+    ['group.streams.topology.description.plugin.class', 'any'],
+  ]),
+);
+
+type Answer = GroupReplies['streamsHeartbeat']['response'];
+
+export class StreamsWorld {
+  readonly topics = new MadeTopics();
+  /** The group's own configs. */
+  readonly configs = new Map([
+    ['streams.initial.rebalance.delay.ms', '0'],
+    ['streams.assignment.interval.ms', '0'],
+  ]);
+  /** Subtopology 0 has a store, and 1 has none. */
+  topology = { subtopologies: [reading('0', ['in'], 'changes'), reading('1', ['other'])] };
+  /** Appends and work for other threads, while `isHolding`. */
+  readonly held: Exclude<GroupEffect, { kind: 'answer' }>[] = [];
+  isHolding = false;
+  machine: GroupMachine;
+  nowMs = 0;
+  private log: { key: Uint8Array; value: Uint8Array | null }[] = [];
+  private readonly waiters: ((reply: never) => void)[] = [];
+
+  constructor(stateful = 4, stateless = 2) {
+    for (const [name, count] of Object.entries({ in: stateful, changes: stateful, other: stateless }))
+      this.topics.set(name, count);
+    this.machine = this.start();
+  }
+
+  get now() {
+    return { monotonicMs: this.nowMs, wallMs: 1_000_000 + this.nowMs };
+  }
+
+  /** Another coordinator reads the log. Appends under way are lost. */
+  restart(isCompacted = false): void {
+    this.machine.unload(this.now);
+    this.settle();
+    this.held.length = 0;
+    const last = new Map(this.log.map((record) => [record.key.join(), record]));
+    if (isCompacted) this.log = this.log.filter((record) => last.get(record.key.join()) === record && record.value);
+    this.machine = this.start();
+  }
+
+  private start(): GroupMachine {
+    const machine = new GroupMachine({
+      ...{ logger: new MemoryLogger(), topics: this.topics, newUuid: () => 'id', newMemberId: () => 'id' },
+      ...{ config: () => groupConfig, consumerConfig: () => consumerConfig, count: () => {} },
+      settings: () => ({ own: this.configs, broker }),
+    });
+    for (const [offset, { key, value }] of this.log.entries())
+      machine.replay(decodeGroupRecord(key, value)!, offset, null);
+    machine.loaded(this.now);
+    return machine;
+  }
+
+  pass(ms: number): void {
+    this.nowMs += ms;
+    this.machine.advance(this.now);
+    this.settle();
+  }
+
+  /** Ends the oldest held append with this error code, or does the oldest held work. */
+  release(code = 0): void {
+    this.carryOut(this.held.shift()!, code);
+    this.settle();
+  }
+
+  private carryOut(effect: StreamsWorld['held'][number], code: number): void {
+    if (effect.kind === 'append') {
+      const offset = this.log.length;
+      for (const record of code === 0 ? effect.records : []) {
+        const { key, value } = encodeGroupRecord(record);
+        this.log.push({ key: new Uint8Array(key), value: value && new Uint8Array(value) });
+      }
+      this.machine.appended(effect.id, code, offset, this.now);
+    } else {
+      assert.ok(effect.message.kind === 'assignTasks');
+      const { groupId, job } = effect.message;
+      const targets = code === 0 ? assignTasks(job.input) : null;
+      this.machine.call({ api: 'tasksAssigned', groupId, job, targets }, -1, this.now);
+    }
+  }
+
+  private settle(): void {
+    for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
+      for (const effect of effects) {
+        if (effect.kind === 'answer') this.waiters[effect.waiter]!(effect.reply as never);
+        else if (this.isHolding || effect.kind === 'send') this.held.push(effect);
+        else this.carryOut(effect, 0);
+      }
+    }
+  }
+
+  send<C extends GroupCall>(call: C, answered: (reply: GroupReplies[C['api']]) => void): void {
+    this.machine.call(call, this.waiters.push(answered) - 1, this.now);
+    this.settle();
+  }
+
+  /** For a call that is answered at once. */
+  call<C extends GroupCall>(call: C): GroupReplies[C['api']] {
+    let answer: GroupReplies[C['api']] | undefined;
+    this.send(call, (reply) => (answer = reply));
+    assert.ok(answer !== undefined, `${call.api} is not answered`);
+    return answer;
+  }
+
+  heartbeatOf(request: Beat, version = 1) {
+    const caller = { clientId: 'c', clientHost: '/127.0.0.1', version };
+    return { api: 'streamsHeartbeat', request: whole(beatCodec, request, version), caller } as const;
+  }
+
+  /** The first letter of the id names the process. */
+  thread(memberId: string, instanceId: string | null = null): StreamsThread {
+    return new StreamsThread(
+      { groupId: 'g', memberId, instanceId },
+      { topology: this.topology, processId: memberId[0]! },
+    );
+  }
+
+  /** The thread sends a heartbeat, and does what it is told. */
+  beat(thread: StreamsThread, more: Beat = {}, version = 1): Answer {
+    const { response } = this.call(this.heartbeatOf({ ...thread.heartbeat(), ...more }, version));
+    if (response.errorCode === undefined) thread.hear(response);
+    thread.follow();
+    return response;
+  }
+
+  /** Enough heartbeats for tasks to change hands. */
+  rounds(...threads: StreamsThread[]): void {
+    for (let round = 0; round < 5; round++)
+      for (const thread of threads) assert.equal(this.beat(thread).errorCode, undefined);
+  }
+
+  /** Commits an offset for each active task that has a store. */
+  commit({ identity, epoch, tasks }: StreamsThread, committedOffset: bigint): void {
+    const own = inRole(tasks, 'active').filter((task) => subtopologyOf(task) === '0');
+    const partitions = own.map((task) => ({ partitionIndex: partitionOf(task), committedOffset }));
+    const given = { groupId: 'g', memberId: identity.memberId, generationIdOrMemberEpoch: epoch };
+    const request = whole(commitCodec, { ...given, topics: [{ name: 'in', partitions }] }, 9);
+    this.send({ api: 'offsetCommit', request, version: 9 }, () => {});
+  }
+
+  describe() {
+    return this.call({ api: 'streamsDescribe', groupIds: ['g'], withDescription: true })[0]!;
+  }
+}
+
+/** What a thread reports for copies of tasks that lag by so many records. */
+export function lagging(lag: number, ...tasks: Task[]): Beat {
+  const at = (offset: bigint) =>
+    tasks.map((task) => ({ subtopologyId: subtopologyOf(task), partition: partitionOf(task), offset }));
+  return { taskOffsets: at(1_000_000n - BigInt(lag)), taskEndOffsets: at(1_000_000n) };
+}
+
+/** `0_0 0_1 standby:0_2` */
+export function shown({ tasks }: StreamsThread): string {
+  return Array.from(tasks, ([task, role]) => (role === 'active' ? task : `${role}:${task}`))
+    .sort()
+    .join(' ');
+}

@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { lagging, StreamsWorld, shown } from './streams-world.ts';
+
+/** Thread a has read `offset` records with each of six tasks when b joins, which is to get four of them. */
+function scaledOut(offset = 1_000_000n, configs: Record<string, string> = {}, joining = 'b') {
+  const world = new StreamsWorld(6, 2);
+  for (const [key, value] of Object.entries(configs)) world.configs.set(`streams.${key}`, value);
+  const [a, b] = [world.thread('a'), world.thread(joining, 'instance')];
+  world.rounds(a);
+  world.commit(a, offset);
+  return { world, a, b };
+}
+
+const all = '0_0 0_1 0_2 0_3 0_4 0_5 1_0 1_1';
+
+test('large tasks move when their copies have caught up, two at a time', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  assert.deepEqual([shown(a), shown(b)], [all, 'warmup:0_2 warmup:0_3']);
+  assert.equal(world.describe().groupState, 'Stable');
+  const { epoch } = b;
+  world.beat(b, lagging(10_001, '0_2', '0_3'));
+  world.rounds(a, b);
+  assert.deepEqual([shown(a), b.epoch], [all, epoch]);
+  world.beat(b, lagging(10_000, '0_3'));
+  assert.match(shown(b), /warmup:0_3/, 'the copy stays until the task is free');
+  world.rounds(a, b);
+  assert.deepEqual([shown(a), shown(b)], ['0_0 0_1 0_2 0_4 0_5 1_0 1_1', '0_3 warmup:0_2 warmup:0_4']);
+  for (const tasks of [['0_2', '0_4'], ['0_5']]) {
+    world.beat(b, lagging(0, ...tasks));
+    world.rounds(a, b);
+  }
+  assert.deepEqual([shown(a), shown(b)], ['0_0 0_1 1_0 1_1', '0_2 0_3 0_4 0_5']);
+  assert.ok(world.machine.rebalances.of('g').some(({ reason }) => reason === 'task 0_3 has warmed up'));
+});
+
+test('tasks move at once if they are small, stay in their process, or warm-up tasks are switched off', () => {
+  const cases = [
+    scaledOut(10_000n),
+    scaledOut(undefined, {}, 'a2'),
+    scaledOut(undefined, { 'num.warmup.replicas': '0' }),
+  ];
+  for (const { world, a, b } of cases) {
+    world.rounds(b, a);
+    assert.equal(shown(b), '0_2 0_3 0_4 0_5');
+  }
+});
+
+test('a client before Kafka 4.4 gets its tasks at once, also from a new coordinator', () => {
+  const { world, a, b } = scaledOut();
+  world.beat(b, {}, 0);
+  assert.equal(shown(b), '');
+  world.restart();
+  for (let round = 0; round < 5; round++) for (const thread of [a, b]) world.beat(thread, {}, 0);
+  assert.equal(shown(b), '0_2 0_3 0_4 0_5');
+});
+
+test('a task waits while its lag shrinks, and moves after ten minutes without progress', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  const minutes = (count: number, lagOf: (beat: number) => number): void => {
+    for (let beat = 0; beat < 2 * count; beat++) {
+      world.pass(30_000);
+      world.beat(b, lagging(lagOf(beat), '0_2'));
+      world.rounds(a, b);
+    }
+  };
+  minutes(9, (beat) => 900_000 - beat);
+  assert.equal(shown(b), 'warmup:0_2 warmup:0_3');
+  minutes(2, (beat) => 800_000 - beat);
+  assert.equal(shown(b), '0_3 warmup:0_2 warmup:0_4');
+  minutes(20, () => 950_000);
+  assert.equal(shown(b), '0_2 0_3 0_4 0_5');
+});
+
+test('an end offset that the client does not know is no sign of a warm copy', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  const unknown = [{ subtopologyId: '0', partition: 2, offset: 2n ** 63n - 1n }];
+  world.beat(b, { taskOffsets: unknown, taskEndOffsets: unknown });
+  world.rounds(a, b);
+  assert.equal(shown(a), all);
+});
+
+test('a new coordinator goes on with the same copies, and with a move that has begun', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  const { epoch } = b;
+  world.restart(true);
+  world.rounds(a, b);
+  assert.deepEqual([shown(a), shown(b), b.epoch], [all, 'warmup:0_2 warmup:0_3', epoch]);
+  world.beat(b, lagging(0, '0_2'));
+  world.restart();
+  world.beat(a);
+  world.beat(b, lagging(0, '0_2'));
+  world.rounds(a, b);
+  assert.equal(shown(b), '0_2 warmup:0_3 warmup:0_4');
+});
+
+test('tasks go at once to a copy that is not warm if their owner leaves, and stay if the copy leaves', () => {
+  for (const leaving of ['a', 'b'] as const) {
+    const { world, ...threads } = scaledOut();
+    world.rounds(threads.b, threads.a);
+    world.beat(threads[leaving], { memberEpoch: -1 });
+    const staying = threads[leaving === 'a' ? 'b' : 'a'];
+    world.beat(staying);
+    assert.equal(shown(staying), all);
+  }
+});
+
+test('a static member keeps its warm-up tasks over a restart', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  world.beat(b, { memberEpoch: -2 });
+  const again = world.thread('b-again', 'instance');
+  world.rounds(again, a);
+  assert.deepEqual([shown(a), shown(again)], [all, 'warmup:0_2 warmup:0_3']);
+});
+
+test('the old owner becomes the standby of a task only when it has moved', () => {
+  const { world, a, b } = scaledOut(undefined, { 'num.standby.replicas': '1' });
+  world.rounds(b, a);
+  assert.deepEqual([shown(a), shown(b)], [all, 'standby:0_0 standby:0_1 warmup:0_2 warmup:0_3']);
+  world.beat(b, lagging(0, '0_2'));
+  world.rounds(a, b);
+  assert.equal(shown(a), '0_0 0_1 0_3 0_4 0_5 1_0 1_1 standby:0_2');
+});

@@ -1,6 +1,7 @@
 /** What share groups are, where they stand in their partitions, and how that is changed. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
+import type { DescribeShareGroupOffsetsResponseGroup } from '../engine/protocol/generated/describe-share-group-offsets-response.js';
 import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
@@ -35,8 +36,12 @@ export async function shareGroupOffsets(client: Client, group: string): Promise<
   const request = { groups: [{ groupId: group, topics: null }] };
   const [answer] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } })).groups;
   refuseError(answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`, answer?.errorMessage);
+  return shareOffsetsIn(answer!);
+}
+
+export function shareOffsetsIn({ topics }: DescribeShareGroupOffsetsResponseGroup): ShareOffset[] {
   const known = (value: number | bigint): number | null => (value < 0 ? null : Number(value));
-  const offsets = answer!.topics.flatMap(({ topicName: topic, partitions }) =>
+  const offsets = topics.flatMap(({ topicName: topic, partitions }) =>
     // Like Apache Kafka's admin client, this leaves out a partition whose state cannot be read at present.
     partitions
       .filter(({ errorCode: code }) => code === errorCode.NONE)

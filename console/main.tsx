@@ -6,6 +6,8 @@ import { anybody, type Caller, CallerContext, User } from './caller.tsx';
 import { useData } from './data.ts';
 import { AccessPage } from './pages/access/page.tsx';
 import { BrokerPage } from './pages/broker.tsx';
+import { DeadLetterTopicsPage } from './pages/dead-letters/list.tsx';
+import { DeadLettersPage } from './pages/dead-letters/page.tsx';
 import { FollowPage } from './pages/follow.tsx';
 import { GroupPage } from './pages/groups/group.tsx';
 import { GroupsPage } from './pages/groups/list.tsx';
@@ -23,6 +25,7 @@ const places = {
   Overview: '',
   Topics: 'topics',
   Groups: 'groups',
+  'Dead letters': 'dead-letters',
   Follow: 'follow',
   Schemas: 'schemas',
   Access: 'access',
@@ -81,6 +84,8 @@ function App() {
 function pageOf(kind: string, name: string, part: string) {
   if (kind === 'topics') return name === '' ? <TopicsPage /> : <TopicPage key={name} name={name} part={part} />;
   if (kind === 'groups') return name === '' ? <GroupsPage /> : <GroupPage key={name} name={name} />;
+  if (kind === 'dead-letters')
+    return name === '' ? <DeadLetterTopicsPage /> : <DeadLettersPage key={name} topic={name} />;
   if (kind === 'schemas') return name === '' ? <SchemasPage /> : <SchemaPage key={name} subject={name} />;
   if (kind === 'brokers') return <BrokerPage node={name} last={part} />;
   if (kind === 'follow') return <FollowPage key={name} text={name} />;

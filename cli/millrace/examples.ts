@@ -38,6 +38,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace group list': ['millrace group list'],
   'millrace group describe': ['millrace group describe billing'],
+  'millrace group members': ['millrace group members billing'],
   'millrace group why': ['millrace group why billing'],
   'millrace group reset': ['millrace group reset billing --topic orders --to 2026-12-23T10:00:00Z --dry-run'],
   'millrace group delete': ['millrace group delete billing'],

@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
+import { type AnyGroup, describeAnyGroup, setAnyGroupOffsets } from '../../client/any-group.ts';
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
-import { deleteGroup, describeGroup, groupOffsets, rebalancesOf, setGroupOffsets } from '../../client/groups.ts';
+import { deleteGroup, groupOffsets, rebalancesOf } from '../../client/groups.ts';
 import type { Place } from '../../client/list-offsets.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { placeOf } from './consume.ts';
 import type { Context, Row } from './context.ts';
+import { addMembers, printQueues } from './group-members.ts';
 import { explain, rebalanceRows } from './rebalances.ts';
 
 interface ResetOptions {
@@ -15,7 +17,9 @@ interface ResetOptions {
 }
 
 export function addGroup(program: Command, context: Context): void {
-  const group = program.command('group').description('consumer groups: what they read, and how far behind they are');
+  const group = program
+    .command('group')
+    .description('consumer, share and streams groups: what they read, and how far behind they are');
 
   group
     .command('list')
@@ -35,12 +39,18 @@ export function addGroup(program: Command, context: Context): void {
 
   group
     .command('describe <name>')
-    .description('committed offsets, how many records are left to read, and which member reads them')
+    .description(
+      'offsets, how many records are left to read, and which member reads them; for a share group its waiting and locked records',
+    )
     .action(async (name: string, _options: object, command: Command) => {
-      await context.withClient(command, async (client, { format }) =>
-        context.print(await lagRows(client, name), format),
-      );
+      await context.withClient(command, async (client, { format }) => {
+        const found = await describeAnyGroup(client, name);
+        if (found.type === 'share') await printQueues(client, name, context, format);
+        else context.print(await lagRows(client, found), format);
+      });
     });
+
+  addMembers(group, context);
 
   group
     .command('why <name>')
@@ -63,7 +73,7 @@ export function addGroup(program: Command, context: Context): void {
     .action(async (name: string, options: ResetOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const offsets = await placesIn(client, options.topic, options.to);
-        if (options.dryRun !== true) await setGroupOffsets(client, name, offsets);
+        if (options.dryRun !== true) await setAnyGroupOffsets(client, name, offsets);
         context.print(offsets, format);
       });
     });
@@ -82,8 +92,8 @@ export function addGroup(program: Command, context: Context): void {
     });
 }
 
-async function lagRows(client: Client, name: string): Promise<Row[]> {
-  const [{ members }, offsets] = await Promise.all([describeGroup(client, name), groupOffsets(client, name)]);
+async function lagRows(client: Client, { group, members }: AnyGroup): Promise<Row[]> {
+  const offsets = await groupOffsets(client, group);
   const readers = new Map(
     members.flatMap(({ clientId, clientHost, assignment }) =>
       assignment.map((partition) => [partitionName(partition), `${clientId}${clientHost}`] as const),

@@ -1,6 +1,7 @@
 import type { Route } from '../http/route.ts';
 import { callerRoutes } from './caller-routes.ts';
 import { clusterRoutes } from './cluster-routes.ts';
+import { deadLetterRoutes } from './dead-letter-routes.ts';
 import { followRoutes } from './follow/routes.ts';
 import { groupRoutes } from './groups/routes.ts';
 import { historyRoutes } from './history/routes.ts';
@@ -23,6 +24,7 @@ export function consoleRoutes(services: ConsoleServices): Route[] {
     ...permissionRoutes(services),
     ...quotaRoutes(services),
     ...groupRoutes(services),
+    ...deadLetterRoutes(services),
     ...transactionRoutes(services),
     ...messageRoutes(services),
     ...followRoutes(services),

@@ -7,6 +7,7 @@ import { Card, Facts, Loading, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count, countOf } from '../../texts.ts';
 import { MoveOffsets } from './move-offsets.tsx';
+import { type Queue, Queues } from './queues.tsx';
 
 interface Names {
   readonly count: number;
@@ -14,6 +15,10 @@ interface Names {
 }
 
 interface GroupDetails {
+  readonly type: 'consumer' | 'share' | 'streams';
+  /** These two only in share groups. */
+  readonly queues?: readonly Queue[];
+  readonly deadLetterTopic?: string | null;
   readonly state: string;
   readonly assignor: string;
   readonly members: readonly {
@@ -21,6 +26,10 @@ interface GroupDetails {
     readonly clientId: string;
     readonly clientHost: string;
     readonly assignment: readonly { readonly topic: string; readonly partition: number }[];
+    /** In share groups; null if a leader does not tell. */
+    readonly locked?: number | null;
+    /** In streams groups. */
+    readonly tasks?: Readonly<Record<'active' | 'standby' | 'warmUp', readonly string[]>>;
   }[];
   readonly behind: number;
   readonly lags: readonly {
@@ -50,7 +59,16 @@ export function GroupPage({ name }: { readonly name: string }) {
       {value === undefined && problem === '' && <Loading />}
       {value !== undefined && (
         <>
-          <Offsets group={value} />
+          {value.queues === undefined ? (
+            <Offsets group={value} />
+          ) : (
+            <Queues
+              queues={value.queues}
+              state={value.state}
+              members={value.members.length}
+              deadLetterTopic={value.deadLetterTopic}
+            />
+          )}
           <Changes>
             <MoveOffsets
               group={name}
@@ -60,7 +78,7 @@ export function GroupPage({ name }: { readonly name: string }) {
             />
           </Changes>
           <Members group={value} />
-          <Rebalances group={value} />
+          {value.type !== 'share' && <Rebalances group={value} />}
           <Changes>
             <DeleteGroup name={name} group={value} />
           </Changes>
@@ -96,16 +114,20 @@ function Offsets({ group: { state, members, behind, lags } }: { readonly group: 
   );
 }
 
-function Members({ group: { members } }: { readonly group: GroupDetails }) {
+const moreHeads = { consumer: [], share: ['#Locked'], streams: ['Active tasks', 'Standby', 'Warming up'] };
+
+function Members({ group: { type, members } }: { readonly group: GroupDetails }) {
   return (
     <Card title="Members">
       <Table
-        heads={['Member', 'Client', 'Host', 'Reads']}
-        rows={members.map(({ memberId, clientId, clientHost, assignment }) => [
+        heads={['Member', 'Client', 'Host', 'Reads', ...moreHeads[type]]}
+        rows={members.map(({ memberId, clientId, clientHost, assignment, locked, tasks }) => [
           <code class="name">{memberId}</code>,
           <span class="name">{clientId}</span>,
           clientHost,
           <span class="name">{assignment.map(({ topic, partition }) => `${topic}-${partition}`).join(', ')}</span>,
+          ...(locked === undefined ? [] : [locked === null ? '?' : count(locked)]),
+          ...(tasks === undefined ? [] : [tasks.active, tasks.standby, tasks.warmUp].map((names) => names.join(', '))),
         ])}
         empty="The group has no members."
       />

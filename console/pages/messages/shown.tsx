@@ -95,7 +95,7 @@ function typeText(type: string, schemaId: number | undefined): string {
   return schemaId === undefined ? name : `${name} with schema ${schemaId}`;
 }
 
-function Headers({ message: { headers } }: { readonly message: Message }) {
+export function Headers({ message: { headers } }: { readonly message: Message }) {
   if (headers.length === 0) return null;
   return (
     <>

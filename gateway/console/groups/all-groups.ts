@@ -1,8 +1,11 @@
+import { streamsMembers } from '../../../client/any-group.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { assignedPartitions } from '../../../client/consumer-protocol.ts';
 import { refuseError } from '../../../client/errors.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
+import { partitionsOf } from '../../../client/groups.ts';
+import { type ShareOffset, shareOffsetsIn } from '../../../client/share-groups.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { ListedGroup } from '../../../engine/protocol/generated/list-groups-response.js';
 import { ProtocolError } from '../../../engine/protocol/protocol-error.ts';
@@ -15,6 +18,8 @@ export interface KnownGroup {
   /** The partitions that each member reads. Null if the coordinator does not tell. */
   readonly members: readonly (readonly TopicPartition[])[] | null;
   readonly committed: readonly CommittedOffset[];
+  /** Only for share groups, which commit nothing. */
+  readonly queued?: readonly ShareOffset[] | undefined;
 }
 
 /** Groups in one request. */
@@ -36,26 +41,43 @@ export async function allGroups(client: Client, withMembers = true): Promise<Kno
 async function groupsOn(client: Client, node: number, withMembers: boolean): Promise<KnownGroup[]> {
   const { groups, errorCode } = await client.call(apiKey.ListGroups, {}, { node });
   refuseError(errorCode, 'ListGroups');
-  const consumers = groups.filter(({ protocolType: type }) => type === 'consumer' || type === '');
-  const active = consumers.filter(({ groupState }) => withMembers && !memberless.has(groupState));
-  const isClassic = ({ groupType }: ListedGroup): boolean => groupType.toLowerCase() !== 'consumer';
-  const [classic, newer, committed] = await Promise.all([
-    inParts(active.filter(isClassic), (ids) => classicMembers(client, node, ids)),
-    inParts(
-      active.filter((group) => !isClassic(group)),
-      (ids) => newerMembers(client, node, ids),
-    ),
-    inParts(consumers, (ids) => committedBy(client, node, ids)),
+  const byType = Map.groupBy(groups, typeOf);
+  const ofType = (...types: ReturnType<typeof typeOf>[]) => types.flatMap((type) => byType.get(type) ?? []);
+  const asked = (Object.keys(membersOf) as (keyof typeof membersOf)[]).map((type) => {
+    const active = ofType(type).filter(({ groupState }) => withMembers && !memberless.has(groupState));
+    return inParts(active, (ids) => membersOf[type](client, node, ids));
+  });
+  const [committed, queued, ...found] = await Promise.all([
+    inParts(ofType('classic', 'consumer', 'streams'), (ids) => committedBy(client, node, ids)),
+    inParts(ofType('share'), (ids) => queuedFor(client, node, ids)),
+    ...asked,
   ]);
+  const members = new Map(found.flatMap((each) => [...each]));
   return groups.map(({ groupId: name, groupState: state, groupType, protocolType }) => ({
     name,
     state,
     type: groupType || 'classic',
     protocol: protocolType,
-    members: memberless.has(state) ? [] : (classic.get(name) ?? newer.get(name) ?? null),
+    members: memberless.has(state) ? [] : (members.get(name) ?? null),
     committed: committed.get(name) ?? [],
+    queued: queued.get(name),
   }));
 }
+
+/** `other`: a classic group that reads no topics, such as that of Kafka Connect. */
+function typeOf({ groupType, protocolType }: ListedGroup): keyof typeof membersOf | 'other' {
+  const type = groupType.toLowerCase();
+  if (type === 'consumer' || type === 'share' || type === 'streams') return type;
+  return protocolType === 'consumer' || protocolType === '' ? 'classic' : 'other';
+}
+
+const membersOf = {
+  classic: classicMembers,
+  consumer: (client: Client, node: number, ids: string[]) =>
+    newerMembers(client, node, ids, apiKey.ConsumerGroupDescribe),
+  share: (client: Client, node: number, ids: string[]) => newerMembers(client, node, ids, apiKey.ShareGroupDescribe),
+  streams: taskReaders,
+};
 
 async function inParts<Answer>(
   groups: readonly ListedGroup[],
@@ -86,18 +108,29 @@ function assignedTo(bytes: Uint8Array): TopicPartition[] {
   }
 }
 
-async function newerMembers(client: Client, node: number, groupIds: string[]) {
-  const { groups } = await client.call(apiKey.ConsumerGroupDescribe, { groupIds }, { node });
+async function newerMembers(
+  client: Client,
+  node: number,
+  groupIds: string[],
+  key: typeof apiKey.ConsumerGroupDescribe | typeof apiKey.ShareGroupDescribe,
+) {
+  const { groups } = await client.call(key, { groupIds }, { node });
+  return groups.flatMap(({ errorCode, groupId, members }) =>
+    errorCode === 0 ? [[groupId, members.map(({ assignment }) => partitionsOf(assignment))] as const] : [],
+  );
+}
+
+async function taskReaders(client: Client, node: number, groupIds: string[]) {
+  const { groups } = await client.call(apiKey.StreamsGroupDescribe, { groupIds }, { node });
   return groups
     .filter(({ errorCode }) => errorCode === 0)
-    .map(({ groupId, members }) => {
-      const assigned = members.map(({ assignment }) =>
-        assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
-          partitions.map((partition) => ({ topic, partition })),
-        ),
-      );
-      return [groupId, assigned] as const;
-    });
+    .map((group) => [group.groupId, streamsMembers(group).map(({ assignment }) => [...assignment])] as const);
+}
+
+async function queuedFor(client: Client, node: number, ids: string[]) {
+  const request = { groups: ids.map((groupId) => ({ groupId, topics: null })) };
+  const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { node });
+  return groups.map((group) => [group.groupId, shareOffsetsIn(group)] as const);
 }
 
 async function committedBy(client: Client, node: number, ids: string[]) {

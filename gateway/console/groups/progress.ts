@@ -13,17 +13,22 @@ export interface Progress extends TopicPartition {
   readonly behind: number | null;
 }
 
-type Reading = Pick<KnownGroup, 'members' | 'committed'>;
+type Reading = Pick<KnownGroup, 'members' | 'committed' | 'queued'>;
 
 /** The partitions that a group reads or has read. */
-export function partitionsOf({ members, committed }: Reading): TopicPartition[] {
-  const all = [...committed, ...(members ?? []).flat()];
+export function partitionsOf({ members, committed, queued = [] }: Reading): TopicPartition[] {
+  const all = [...committed, ...queued, ...(members ?? []).flat()];
   return [
     ...new Map(all.map(({ topic, partition }) => [partitionName({ topic, partition }), { topic, partition }])).values(),
   ];
 }
 
 export function progressOf(group: Reading, ranges: Ranges): Progress[] {
+  if (group.queued !== undefined) {
+    return group.queued.map(({ topic, partition, startOffset: offset, lag: behind }) => {
+      return { topic, partition, offset, end: ranges.get(partitionName({ topic, partition }))?.end ?? null, behind };
+    });
+  }
   const offsets = new Map(group.committed.map((each) => [partitionName(each), each.offset]));
   return partitionsOf(group).map((place) => {
     const name = partitionName(place);

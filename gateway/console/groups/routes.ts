@@ -1,5 +1,10 @@
+import { type AnyGroup, describeAnyGroup } from '../../../client/any-group.ts';
 import type { Client } from '../../../client/client.ts';
-import { deleteGroup, describeGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
+import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import { KafkaError } from '../../../client/errors.ts';
+import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
+import { locksByMember, shareQueues } from '../../../client/share-queues.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';
 import { neededText } from '../query.ts';
@@ -89,15 +94,39 @@ async function listed(client: Client): Promise<object[]> {
 }
 
 async function details(client: Client, name: string): Promise<object> {
-  const [group, committed, rebalances] = await Promise.all([
-    describeGroup(client, name),
-    groupOffsets(client, name),
-    rebalancesOf(client, name),
-  ]);
+  const group = await describeAnyGroup(client, name);
+  if (group.type === 'share') return shareDetails(client, group);
+  const [committed, rebalances] = await Promise.all([groupOffsets(client, name), rebalancesOf(client, name)]);
   const reading = { members: group.members.map(({ assignment }) => assignment), committed };
   const ranges = await rangesOf(client, partitionsOf(reading));
   const memberOf = assignedMembers(group.members);
   const lags = progressOf(reading, ranges).map((each) => ({ ...each, member: memberOf(each)?.memberId ?? null }));
-  const { state, assignor, members } = group;
-  return { name, state, assignor, members, behind: totalBehind(lags), lags, rebalances: rebalances ?? [] };
+  const { type, state, assignor, members } = group;
+  return { name, type, state, assignor, members, behind: totalBehind(lags), lags, rebalances: rebalances ?? [] };
+}
+
+async function shareDetails(
+  client: Client,
+  { group: name, type, state, assignor, members }: AnyGroup,
+): Promise<object> {
+  const [queues, deadLetterTopic] = await Promise.all([shareQueues(client, name), deadLetterTopicOf(client, name)]);
+  const locks = locksByMember(queues);
+  const lags = queues.map(({ topic, partition, startOffset: offset, lag: behind }) => {
+    return { topic, partition, offset, end: null, behind, member: null };
+  });
+  return {
+    ...{ name, type, state, assignor, behind: totalBehind(lags), lags, rebalances: [], queues, deadLetterTopic },
+    members: members.map((each) => ({ ...each, locked: locks && (locks.get(each.memberId) ?? 0) })),
+  };
+}
+
+/** Null if the group has none; undefined if the caller may see the group and not its settings. */
+async function deadLetterTopicOf(client: Client, name: string): Promise<string | null | undefined> {
+  try {
+    const [configs] = await describeConfigs(client, [{ type: resourceType.group, name }]);
+    return configs!.find((each) => each.name === 'errors.deadletterqueue.topic.name')?.value || null;
+  } catch (error) {
+    if (error instanceof KafkaError && error.code === errorCode.GROUP_AUTHORIZATION_FAILED) return undefined;
+    throw error;
+  }
 }

@@ -1,5 +1,5 @@
+import { anyGroupOffsets, setAnyGroupOffsets } from '../../../client/any-group.ts';
 import type { Client } from '../../../client/client.ts';
-import { groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Call } from '../../http/route.ts';
 import { object, optional, type ValueOf, whole } from '../../http/shapes.ts';
@@ -21,7 +21,7 @@ export async function plannedOffsets(client: Client, group: string, call: Call):
   const topic = neededText(call, 'topic');
   const [offsets, committed] = await Promise.all([
     chosenOffsets(client, topic, call.count('partition'), neededText(call, 'to')),
-    groupOffsets(client, group),
+    anyGroupOffsets(client, group),
   ]);
   const before = new Map(committed.filter((each) => each.topic === topic).map((each) => [each.partition, each.offset]));
   return offsets.map(({ partition, offset, start, end }) => {
@@ -40,7 +40,7 @@ export async function moveOffsets(
     offsets === undefined
       ? await chosenOffsets(client, topic, partition, to!)
       : offsets.map((each) => ({ topic, ...each }));
-  await setGroupOffsets(client, group, chosen);
+  await setAnyGroupOffsets(client, group, chosen);
 }
 
 async function chosenOffsets(client: Client, topic: string, partition: number | undefined, to: string) {

@@ -128,6 +128,7 @@ async function readers(client: Client, topic: string): Promise<object[]> {
     const reading = {
       members: group.members?.map((assigned) => assigned.filter(isOfTopic)) ?? null,
       committed: group.committed.filter(isOfTopic),
+      queued: group.queued?.filter(isOfTopic),
     };
     return partitionsOf(reading).length === 0 ? [] : { ...group, ...reading };
   });

@@ -1,0 +1,118 @@
+/** Groups whose type the caller does not know: of consumers, share groups and streams groups. */
+import { apiKey } from '../engine/protocol/api-table.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import type { Assignment, DescribedGroup } from '../engine/protocol/generated/streams-group-describe-response.js';
+import type { Client } from './client.ts';
+import type { TopicPartition } from './cluster.ts';
+import type { PartitionOffset } from './delete-records.ts';
+import { KafkaError, refuseError } from './errors.ts';
+import {
+  describeGroup,
+  findCoordinator,
+  type GroupDescription,
+  type GroupMemberDescription,
+  groupOffsets,
+  setGroupOffsets,
+} from './groups.ts';
+import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from './share-groups.ts';
+
+/** Tasks as Kafka Streams names them: `0_3` is partition 3 of subtopology 0. */
+export interface MemberTasks {
+  readonly active: readonly string[];
+  readonly standby: readonly string[];
+  readonly warmUp: readonly string[];
+}
+
+export interface AnyMember extends GroupMemberDescription {
+  /** Only in streams groups. The member's assignment is what its active tasks read. */
+  readonly tasks?: MemberTasks;
+}
+
+export interface AnyGroup extends GroupDescription {
+  readonly type: 'consumer' | 'share' | 'streams';
+  readonly members: readonly AnyMember[];
+}
+
+/** A coordinator has no such group of the type that was asked for, or does not know the type. */
+function isOtherType(error: unknown): boolean {
+  if (!(error instanceof KafkaError)) return false;
+  return error.code === errorCode.GROUP_ID_NOT_FOUND || error.code === errorCode.UNSUPPORTED_VERSION;
+}
+
+async function orNull<T>(answer: Promise<T>): Promise<T | null> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isOtherType(error)) return null;
+    throw error;
+  }
+}
+
+/** Throws KafkaError. */
+export async function describeAnyGroup(client: Client, group: string): Promise<AnyGroup> {
+  try {
+    return { ...(await describeGroup(client, group)), type: 'consumer' };
+  } catch (error) {
+    if (!isOtherType(error)) throw error;
+    const share = await orNull(describeShareGroup(client, group));
+    if (share !== null) return { ...share, type: 'share' };
+    const streams = await orNull(describeStreams(client, group));
+    if (streams !== null) return streams;
+    throw error;
+  }
+}
+
+async function describeStreams(client: Client, group: string): Promise<AnyGroup> {
+  const coordinator = await findCoordinator(client, group);
+  const answer = await client.call(apiKey.StreamsGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
+  const [found] = answer.groups;
+  refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
+  const { groupState: state, groupEpoch: epoch, assignmentEpoch: targetEpoch, assignorName } = found!;
+  const members = streamsMembers(found!);
+  return { type: 'streams', group, state, assignor: assignorName ?? '', coordinator, epoch, targetEpoch, members };
+}
+
+export function streamsMembers({ topology, members }: DescribedGroup): AnyMember[] {
+  const sources = new Map(
+    topology?.subtopologies?.map(({ subtopologyId, sourceTopics, repartitionSourceTopics }) => {
+      return [subtopologyId, [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]];
+    }),
+  );
+  const read = ({ activeTasks }: Assignment): TopicPartition[] =>
+    activeTasks.flatMap(({ subtopologyId, partitions }) =>
+      (sources.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
+    );
+  const names = (tasks: Assignment['activeTasks']): string[] =>
+    tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => `${subtopologyId}_${partition}`));
+  return members.map(({ memberId, instanceId, clientId, clientHost, memberEpoch, assignment, targetAssignment }) => ({
+    ...{ memberId, instanceId, clientId, clientHost, epoch: memberEpoch, isUpgraded: null },
+    assignment: read(assignment),
+    targetAssignment: read(targetAssignment),
+    tasks: {
+      active: names(assignment.activeTasks),
+      standby: names(assignment.standbyTasks),
+      warmUp: names(assignment.warmupTasks),
+    },
+  }));
+}
+
+async function isShareGroup(client: Client, group: string): Promise<boolean> {
+  return (await orNull(describeShareGroup(client, group))) !== null;
+}
+
+/** What a group has committed; for a share group its start offsets. Throws KafkaError. */
+export async function anyGroupOffsets(client: Client, group: string): Promise<readonly PartitionOffset[]> {
+  if (!(await isShareGroup(client, group))) return groupOffsets(client, group);
+  return (await shareGroupOffsets(client, group)).flatMap(({ topic, partition, startOffset: offset }) =>
+    offset === null ? [] : { topic, partition, offset },
+  );
+}
+
+/** A group that does not exist becomes one of consumers. Throws KafkaError. */
+export async function setAnyGroupOffsets(
+  client: Client,
+  group: string,
+  offsets: readonly PartitionOffset[],
+): Promise<void> {
+  await ((await isShareGroup(client, group)) ? setShareGroupOffsets : setGroupOffsets)(client, group, offsets);
+}

@@ -1,0 +1,111 @@
+/** Each partition of a share group as a queue: what waits, what is locked and by which member, and what came back. */
+import { apiKey } from '../engine/protocol/api-table.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import { progressQuestion, readProgress, type ShareProgress } from '../engine/protocol/share-progress.ts';
+import { byTopic, isError, partitionName } from './ask-leaders.ts';
+import type { Client } from './client.ts';
+import type { TopicPartition } from './cluster.ts';
+import { type ShareOffset, shareGroupOffsets } from './share-groups.ts';
+
+/** The counts are null where the leader does not tell them: it is away, or it is Apache Kafka. */
+export interface PartitionQueue extends TopicPartition {
+  /** Null, like the lag, until the group has begun in the partition. */
+  readonly startOffset: number | null;
+  /** All records that are not done: the sum of the next four. */
+  readonly lag: number | null;
+  /** A member can get these now, for the first time or again. */
+  readonly waiting: number | null;
+  readonly locked: number | null;
+  /** In the pause before their next delivery. */
+  readonly paused: number | null;
+  /** On their way to the dead-letter topic. */
+  readonly dying: number | null;
+  /** At index n: how many records that are not done were delivered n times, for n from 1 on. */
+  readonly deliveries: readonly number[];
+  readonly members: ShareProgress['members'];
+  /** Why dead letters cannot be written at present. */
+  readonly problem: string | null;
+}
+
+interface LeaderReport {
+  readonly endOffset: number;
+  /** Null: no member uses the partition. */
+  readonly progress: ShareProgress | null;
+}
+
+/** A page or a command does not wait long for a leader that is away. */
+const leaderTimeoutMs = 3000;
+
+/** By topic and partition. Throws KafkaError. */
+export async function shareQueues(client: Client, group: string): Promise<PartitionQueue[]> {
+  const offsets = await shareGroupOffsets(client, group);
+  const reports = new Map<string, LeaderReport>();
+  for (const [topic, own] of byTopic(offsets)) {
+    const known = await orNothing(client.admin.topic(topic));
+    const leaders = new Map(known?.partitions.map(({ partition, leader }) => [partition, leader]));
+    const asked = Array.from(
+      Map.groupBy(own, ({ partition }) => leaders.get(partition) ?? -1),
+      async ([node, led]) => (node < 0 ? [] : await orNothing(askLeader(client, node, group, known!.id, led))),
+    );
+    for (const found of await Promise.all(asked)) for (const [name, report] of found ?? []) reports.set(name, report);
+  }
+  return offsets.map((each) => queueOf(each, reports.get(partitionName(each))));
+}
+
+/** A topic that is gone and a leader that is away leave their counts unknown, and the others are still shown. */
+async function orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isError(error)) return undefined;
+    throw error;
+  }
+}
+
+async function askLeader(
+  client: Client,
+  node: number,
+  groupId: string,
+  topicId: string,
+  places: readonly TopicPartition[],
+): Promise<(readonly [string, LeaderReport])[]> {
+  const topics = [{ topicId, partitions: places.map(({ partition }) => ({ partitionIndex: partition })) }];
+  const request = { groupId, memberId: '', shareSessionEpoch: 0, topics, unknownTaggedFields: progressQuestion };
+  const answer = await client.call(apiKey.ShareAcknowledge, request, { node, timeoutMs: leaderTimeoutMs });
+  const told = answer.responses.flatMap(({ partitions }) => partitions).filter((each) => each.errorCode === 0);
+  if (answer.errorCode !== errorCode.NONE) return [];
+  // The ends are asked for afterwards, so that no record is locked beyond them.
+  const { topic } = places[0]!;
+  const ends = await client.admin.offsets(
+    told.map((each) => ({ topic, partition: each.partitionIndex, at: 'latest' })),
+  );
+  return ends.map((end, index) => {
+    return [partitionName(end), { endOffset: end.offset, progress: readProgress(told[index]!.unknownTaggedFields) }];
+  });
+}
+
+function queueOf(
+  { topic, partition, startOffset, lag }: ShareOffset,
+  report: LeaderReport | undefined,
+): PartitionQueue {
+  const stored = { topic, partition, startOffset, lag, deliveries: [], members: [], problem: null };
+  if (report === undefined) return { ...stored, waiting: null, locked: null, paused: null, dying: null };
+  const { endOffset, progress } = report;
+  if (progress === null) return { ...stored, waiting: lag, locked: 0, paused: 0, dying: 0 };
+  const { lockedCount: locked, pausedCount: paused, deadLetterCount: dying, deliveries, members } = progress;
+  const waiting = progress.waitingCount + Math.max(0, endOffset - progress.endOffset);
+  return {
+    ...{ topic, partition, startOffset: progress.startOffset, lag: waiting + locked + paused + dying },
+    ...{ waiting, locked, paused, dying, deliveries, members, problem: progress.deadLetterProblem },
+  };
+}
+
+/** How many records each member has locked, by its id; null if a leader does not tell. */
+export function locksByMember(queues: readonly PartitionQueue[]): ReadonlyMap<string, number> | null {
+  if (queues.some(({ locked }) => locked === null)) return null;
+  const counts = new Map<string, number>();
+  for (const { memberId, lockedCount } of queues.flatMap(({ members }) => members)) {
+    counts.set(memberId, (counts.get(memberId) ?? 0) + lockedCount);
+  }
+  return counts;
+}

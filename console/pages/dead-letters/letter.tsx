@@ -1,0 +1,64 @@
+import { useState } from 'preact/hooks';
+import { path } from '../../addresses.ts';
+import { ask } from '../../api.ts';
+import { useData } from '../../data.ts';
+import { Loading, Problem } from '../../parts.tsx';
+import { type Message, textOf } from '../messages/message.ts';
+import { Headers } from '../messages/shown.tsx';
+
+export interface Spot {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** Null stands for what the letter does not say. */
+export interface Letter extends Spot {
+  readonly timestampMs: number;
+  readonly source: (Spot & { readonly topic: string }) | null;
+  readonly group: string | null;
+  readonly deliveryCount: number | null;
+  readonly message: string | null;
+  /** Null for the letters of share groups. */
+  readonly retryTopic: string | null;
+  readonly replayedMs: number | null;
+}
+
+export const lettersAddress = (topic: string): string => path`/console/api/dead-letters/${topic}`;
+
+interface LetterProps {
+  readonly topic: string;
+  readonly letter: Letter;
+}
+
+/** Where the record was. It opens to the record itself, which is fetched only then. */
+export function FailedRecord({ topic, letter }: LetterProps) {
+  const [isOpen, setOpen] = useState(false);
+  const { source } = letter;
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>
+        <span class="name">
+          {source === null ? 'a record' : `${source.topic}-${source.partition} at ${source.offset}`}
+        </span>
+      </summary>
+      {isOpen && <Contents topic={topic} letter={letter} />}
+    </details>
+  );
+}
+
+function Contents({ topic, letter: { partition, offset } }: LetterProps) {
+  const address = `${lettersAddress(topic)}/record?partition=${partition}&offset=${offset}`;
+  const { value, problem } = useData(() => ask<{ readonly record: Message | null }>(address), [address]);
+  if (value === undefined) return problem === '' ? <Loading /> : <Problem text={problem} />;
+  const { record } = value;
+  if (record === null) return <p class="soft">The letter has no copy of the record, and its topic has lost it.</p>;
+  return (
+    <div class="opened">
+      <h4>Key</h4>
+      <pre>{textOf(record.key, record.keyType, 2)}</pre>
+      <h4>Value</h4>
+      <pre>{textOf(record.value, record.valueType, 2)}</pre>
+      <Headers message={record} />
+    </div>
+  );
+}

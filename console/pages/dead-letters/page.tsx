@@ -1,0 +1,112 @@
+import { useState } from 'preact/hooks';
+import { path } from '../../addresses.ts';
+import { ask } from '../../api.ts';
+import { Changes } from '../../caller.tsx';
+import { useAction, useData } from '../../data.ts';
+import { fieldOf, onSubmit } from '../../forms.ts';
+import { Card, Done, Problem, Time } from '../../parts.tsx';
+import { Table } from '../../table.tsx';
+import { purge, sendAll, sendOne } from './actions.tsx';
+import { FailedRecord, type Letter, lettersAddress, type Spot } from './letter.tsx';
+
+interface Letters {
+  readonly letters: readonly Letter[];
+  readonly next: Spot | null;
+}
+
+/** Makes the button of an action. */
+type ButtonFor = (text: string, action: () => Promise<string>, kind?: string) => preact.JSX.Element;
+
+const first: Spot = { partition: 0, offset: 0 };
+
+export function DeadLettersPage({ topic }: { readonly topic: string }) {
+  const [{ group, from }, setSearch] = useState({ group: '', from: first });
+  const query = new URLSearchParams({ group, partition: String(from.partition), offset: String(from.offset) });
+  const address = `${lettersAddress(topic)}?${query}`;
+  const { value, problem, reload } = useData(() => ask<Letters>(address), [address]);
+  const [refusal, run, isBusy] = useAction();
+  const [done, setDone] = useState('');
+  const button: ButtonFor = (text, action, kind = '') => {
+    const act = async (): Promise<void> => {
+      setDone('');
+      // A part of the letters may be done although the action failed.
+      setDone(await action().finally(reload));
+    };
+    return (
+      <button type="button" class={kind} disabled={isBusy} onClick={() => run(act)}>
+        {text}
+      </button>
+    );
+  };
+  const search = onSubmit((form) => {
+    setSearch({ group: fieldOf(form, 'group'), from: first });
+    reload();
+  });
+  return (
+    <>
+      <h2>{topic}</h2>
+      <Problem text={problem || refusal} />
+      <Done text={done} />
+      <Card title="Dead letters">
+        <form class="row" onSubmit={search}>
+          <label class="wide">
+            Group
+            <input name="group" placeholder="all" />
+          </label>
+          <button type="submit">Show</button>
+        </form>
+        {problem === '' && <LetterTable topic={topic} letters={value?.letters} button={button} />}
+        {value?.next && (
+          <button type="button" onClick={() => setSearch({ group, from: value.next! })}>
+            Next letters
+          </button>
+        )}
+      </Card>
+      {value !== undefined && <AllLetters topic={topic} group={group} button={button} />}
+    </>
+  );
+}
+
+interface TableProps {
+  readonly topic: string;
+  readonly letters: readonly Letter[] | undefined;
+  readonly button: ButtonFor;
+}
+
+function LetterTable({ topic, letters, button }: TableProps) {
+  return (
+    <Table
+      heads={['Time', 'Group', 'What failed', '#Deliveries', 'Why', 'Sent back', '']}
+      rows={letters?.map((letter) => [
+        <Time ms={letter.timestampMs} />,
+        letter.group && (
+          <a class="name" href={`#${path`/groups/${letter.group}`}`}>
+            {letter.group}
+          </a>
+        ),
+        <FailedRecord key={`${letter.partition} ${letter.offset}`} topic={topic} letter={letter} />,
+        letter.deliveryCount ?? '?',
+        <span class="name">{letter.message}</span>,
+        letter.replayedMs === null ? <span class="soft">no</span> : <Time ms={letter.replayedMs} />,
+        <Changes>
+          {button(letter.replayedMs === null ? 'Send back' : 'Send again', () => sendOne(topic, letter))}
+        </Changes>,
+      ])}
+      empty="No dead letters here."
+    />
+  );
+}
+
+function AllLetters({ topic, group, button }: Omit<TableProps, 'letters'> & { readonly group: string }) {
+  return (
+    <Changes>
+      <Card title="All letters">
+        <div class="row">
+          {button(group === '' ? 'Send all back' : 'Send all of this group back', () => sendAll(topic, group), 'main')}
+          {button('Delete what was sent back', () => purge(topic, true))}
+          {button('Delete all', () => purge(topic, false), 'danger')}
+        </div>
+      </Card>
+    </Changes>
+  );
+}

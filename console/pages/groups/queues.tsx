@@ -1,0 +1,92 @@
+import { path } from '../../addresses.ts';
+import { Card, Facts, Problem } from '../../parts.tsx';
+import { Table } from '../../table.tsx';
+import { count } from '../../texts.ts';
+
+/** A partition of a share group. Counts are null where its leader does not tell them. */
+export interface Queue {
+  readonly topic: string;
+  readonly partition: number;
+  readonly startOffset: number | null;
+  readonly lag: number | null;
+  readonly waiting: number | null;
+  readonly locked: number | null;
+  readonly paused: number | null;
+  readonly dying: number | null;
+  /** At index n: the records that were delivered n times and are not done. */
+  readonly deliveries: readonly number[];
+  readonly problem: string | null;
+}
+
+interface QueuesProps {
+  readonly queues: readonly Queue[];
+  readonly state: string;
+  readonly members: number;
+  /** Undefined if the caller may not know it. */
+  readonly deadLetterTopic: string | null | undefined;
+}
+
+const known = (value: number | null): string => (value === null ? '?' : count(value));
+
+export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps) {
+  const begun = queues.filter(({ startOffset }) => startOffset !== null);
+  const total = (name: 'lag' | 'waiting' | 'locked'): string =>
+    known(begun.some((each) => each[name] === null) ? null : begun.reduce((sum, each) => sum + each[name]!, 0));
+  const problems = [...new Set(queues.flatMap(({ problem }) => problem ?? []))];
+  return (
+    <>
+      <Facts
+        facts={{
+          'Records behind': <span id="lag">{total('lag')}</span>,
+          Waiting: total('waiting'),
+          Locked: total('locked'),
+          Members: members,
+          State: state,
+        }}
+      />
+      <Problem text={problems.length === 0 ? '' : `Dead letters cannot be written: ${problems.join('; ')}`} />
+      <Card title="Queues">
+        <Table
+          heads={[
+            'Topic',
+            'Partition',
+            '#Behind',
+            '#Waiting',
+            '#Locked',
+            '#In a pause',
+            '#To dead letters',
+            '#Start',
+            'Delivered',
+          ]}
+          rows={queues.map(({ topic, partition, lag, waiting, locked, paused, dying, startOffset, deliveries }) => [
+            <a class="name" href={`#${path`/topics/${topic}`}`}>
+              {topic}
+            </a>,
+            partition,
+            ...[lag, waiting, locked, paused, dying].map(known),
+            startOffset === null ? <span class="soft">not begun</span> : count(startOffset),
+            deliveries
+              .flatMap((records, times) =>
+                times > 0 && records > 0 ? `${count(records)} ${times === 1 ? 'once' : `${times} times`}` : [],
+              )
+              .join(', '),
+          ])}
+          empty="This share group reads no partition yet."
+        />
+        <p class="soft">
+          {deadLetterTopic === null &&
+            'This share group has no topic for dead letters: a record that is rejected or fails too often is dropped.'}
+          {deadLetterTopic && (
+            <>
+              A record that is rejected or fails too often goes to{' '}
+              <a class="name" href={`#${path`/dead-letters/${deadLetterTopic}`}`}>
+                {deadLetterTopic}
+              </a>
+              .
+            </>
+          )}
+        </p>
+      </Card>
+    </>
+  );
+}

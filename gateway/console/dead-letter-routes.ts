@@ -1,0 +1,111 @@
+import type { Client } from '../../client/client.ts';
+import { purgeDeadLetters, replayDeadLetters } from '../../client/dead-letter-replay.ts';
+import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../client/dead-letters.ts';
+import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { HttpError } from '../http/http-error.ts';
+import { type Call, type Route, withBody } from '../http/route.ts';
+import { flag, listOf, object, optional, whole } from '../http/shapes.ts';
+import { describedRecord } from '../shared/readable.ts';
+import type { ConsoleServices } from './services.ts';
+import { filledText } from './shapes.ts';
+
+const lettersOnPage = 100;
+/** Producers write the headers of a letter, so they may be as long as a record. */
+const mostCharacters = 2000;
+
+const replay = object({
+  only: optional(listOf(object({ partition: whole(0), offset: whole(0) }), 1, lettersOnPage)),
+  group: optional(filledText),
+  again: optional(flag),
+});
+const purge = object({ onlyReplayed: flag });
+
+/** Dead letters of share groups and of retry topics. */
+export function deadLetterRoutes(services: ConsoleServices): Route[] {
+  const { client } = services;
+  const path = '/console/api/dead-letters/:topic';
+  return [
+    {
+      method: 'GET',
+      path: '/console/api/dead-letters',
+      summary: 'The topics for dead letters, and how many each holds',
+      handle: async () => deadLetterTopics(await client()),
+    },
+    {
+      method: 'GET',
+      path,
+      query: { group: 'string', partition: 'integer', offset: 'integer' },
+      summary: 'Dead letters from a place on: what failed, why, how often, and whether it was sent back',
+      handle: (call) => inTopic(services, call, (connected, topic) => page(connected, topic, call)),
+    },
+    {
+      method: 'GET',
+      path: `${path}/record`,
+      query: { partition: 'integer', offset: 'integer' },
+      summary: 'The record that failed; null if the letter has no copy and its topic has lost it',
+      handle: (call) => inTopic(services, call, (connected, topic) => failedRecord(services, connected, topic, call)),
+    },
+    withBody(replay, {
+      method: 'POST',
+      path: `${path}/replays`,
+      summary: 'Sends dead letters back: those of `only`, or all, or all of a group. Each goes once, unless `again`',
+      handle: async (call) => {
+        const options = await call.body();
+        return inTopic(services, call, (connected, topic) => replayDeadLetters(connected, topic, options));
+      },
+    }),
+    withBody(purge, {
+      method: 'POST',
+      path: `${path}/purges`,
+      summary: 'Deletes all dead letters, or in each partition those before the first that was not sent back',
+      handle: async (call) => {
+        const options = await call.body();
+        return {
+          deleted: await inTopic(services, call, (connected, topic) => purgeDeadLetters(connected, topic, options)),
+        };
+      },
+    }),
+  ];
+}
+
+/** A mistyped address must not empty an ordinary topic. Throws HttpError. */
+async function inTopic<T>(
+  services: ConsoleServices,
+  call: Pick<Call, 'part'>,
+  work: (client: Client, topic: string) => Promise<T>,
+): Promise<T> {
+  const client = await services.client();
+  const topic = call.part('topic');
+  const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name: topic }]);
+  const key = 'errors.deadletterqueue.group.enable';
+  if (configs!.some(({ name, value }) => name === key && value === 'true')) return work(client, topic);
+  throw new HttpError(404, `${topic} is no topic for dead letters: it does not have ${key}=true`);
+}
+
+function letterPlace(call: Call) {
+  return { partition: call.count('partition') ?? 0, offset: call.count('offset') ?? 0 };
+}
+
+async function page(client: Client, topic: string, call: Call): Promise<object> {
+  const search = { group: call.text('group') || undefined, from: letterPlace(call), limit: lettersOnPage };
+  const { letters, next } = await listDeadLetters(client, topic, search);
+  return { letters: letters.map(summaryOf), next };
+}
+
+function summaryOf(letter: DeadLetter): object {
+  const { partition, offset, timestampMs, source, deliveryCount, replayedMs } = letter;
+  const cut = (text: string | null) => text?.slice(0, mostCharacters) ?? null;
+  return {
+    ...{ partition, offset, timestampMs, deliveryCount, replayedMs },
+    source: source && { ...source, topic: cut(source.topic) },
+    ...{ group: cut(letter.group), message: cut(letter.message), retryTopic: cut(letter.retryTopic) },
+  };
+}
+
+/** It is decoded as a record of the topic that it came from, which has its schema. */
+async function failedRecord({ payloads }: ConsoleServices, client: Client, topic: string, call: Call): Promise<object> {
+  const { letter, record } = await readDeadLetter(client, topic, letterPlace(call));
+  if (record === null) return { record };
+  const read = { ...letter, ...letter.source, ...record, timestampType: 'CreateTime' } as const;
+  return { record: await describedRecord(payloads, read, true) };
+}

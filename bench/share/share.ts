@@ -56,7 +56,10 @@ export function runShare(workload: keyof typeof shareLoads, options: Options, pr
     const group = `${workload}${number}`;
     const start = { topic: topic.name, partition: 0, at: backlog > 0 ? 'earliest' : 'latest' } as const;
     await setShareGroupOffsets(client, group, await client.admin.offsets([start]));
-    return await withMembers({ port, group, topic, count }, (members) => {
+    return await withMembers({ port, group, topic, count }, async (members) => {
+      // The first fetches open the sessions and load the state of the partition.
+      const opened = await Promise.all(members.map((member) => member.open()));
+      const left = backlog - opened.reduce((sum, records) => sum + records, 0);
       const before = cpuSeconds(pid);
       return measure({
         members,
@@ -64,7 +67,7 @@ export function runShare(workload: keyof typeof shareLoads, options: Options, pr
         options,
         client,
         topic,
-        backlog,
+        backlog: left,
         cpuUs: () => (cpuSeconds(pid) - before) * 1e6,
       });
     });

@@ -8,6 +8,7 @@ import { Gateway } from '../../gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { startBrowser } from './browser.ts';
+import { workWithQueues } from './console-queues.ts';
 
 /** A folder for pictures of the pages, to look at them. */
 const pictures = process.env.MILLRACE_PICTURES;
@@ -67,6 +68,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await changeUsers(page);
     await changePermissions(page);
     await changeQuotas(page);
+    await workWithQueues({ page, broker, answer, picture, markup });
     // The refusals that the steps above have caused.
     assert.deepEqual(
       problems.filter((each) => !each.includes('status of 4')),
@@ -405,7 +407,8 @@ async function fitsNarrowScreens(page: Page): Promise<void> {
   await page.setViewportSize({ width: 380, height: 800 });
   const places = ['', 'topics', `topics/${longName}`, 'topics/orders', 'groups', 'groups/billing', 'follow', 'schemas'];
   const others = ['topics/orders/settings', 'topics/orders/partitions', 'access', 'moves', 'transactions', 'brokers/1'];
-  for (const place of [...places, ...others]) {
+  const ofQueues = ['groups/workers', 'groups/counter', 'dead-letters', 'dead-letters/dlq.jobs'];
+  for (const place of [...places, ...others, ...ofQueues]) {
     await page.goto(`/#/${place}`);
     await page.locator('main .card').first().waitFor();
     const width = await page.locator('html').evaluate((root) => root.scrollWidth);

@@ -44,6 +44,25 @@ function embed({ directory, env }: Installation): void {
   for (const file of ['use.mjs', 'use.cjs']) assert.equal(run('node', [file], directory, env), 'true\n', file);
 }
 
+/** A worker for a queue, with the codecs that the package brings. */
+function workOffQueue({ directory, env }: Installation): void {
+  const use = `import { execFileSync } from 'node:child_process';
+    import { startBroker } from 'millrace';
+    import { openQueue } from 'millrace/queue';
+    await using broker = await startBroker({ topics: { jobs: { configs: { 'compression.type': 'lz4' } } } });
+    await broker.produce('jobs', ['a job']);
+    const settings = ['config', 'group', 'workers', '--set', 'share.auto.offset.reset=earliest'];
+    execFileSync('node_modules/.bin/millrace', [...settings, '--server', broker.address]);
+    await using queue = await openQueue({ brokers: broker.address, group: 'workers', topics: ['jobs'] });
+    for await (const job of queue) {
+      console.log(new TextDecoder().decode(job.value));
+      job.accept();
+      break;
+    }\n`;
+  writeFileSync(join(directory, 'queue.mjs'), use);
+  assert.equal(run('node', ['queue.mjs'], directory, env), 'a job\n');
+}
+
 const installations = new Map<string, Installation>();
 
 /** The packed file, installed once for each Node. */
@@ -68,6 +87,7 @@ describe('the packed file', () => {
       const installation = installedBy(nodeRelease(major));
       await serve(installation);
       embed(installation);
+      workOffQueue(installation);
     });
   }
 
@@ -80,7 +100,11 @@ describe('the packed file', () => {
     assert.deepEqual(sources, []);
     const use = `startBroker({ topics: { a: { partitions: 3 } } }).then((broker) => broker.address.length);
       // @ts-expect-error: the types are there, and refuse what is wrong
-      startBroker({ topics: 1 });\n`;
+      startBroker({ topics: 1 });
+      import { openQueue } from 'millrace/queue';
+      openQueue({ brokers: 'a:1', group: 'g', topics: ['a'] }).then((queue) => queue.read());
+      // @ts-expect-error: a queue needs a group
+      openQueue({ brokers: 'a:1', topics: ['a'] });\n`;
     for (const name of ['use.mts', 'use.cts'])
       writeFileSync(join(directory, name), `import { startBroker } from 'millrace';\n${use}`);
     const options = ['--noEmit', '--strict', '--module', 'nodenext', '--lib', 'esnext', '--types', ''];

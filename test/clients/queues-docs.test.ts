@@ -1,0 +1,84 @@
+/** docs/queues.md, followed from top to bottom: its commands, and its workers in TypeScript and Java. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { startBroker } from '../../embed/index.ts';
+import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { until } from '../support/nodes/until.ts';
+
+const root = join(import.meta.dirname, '../..');
+const page = readFileSync(join(root, 'docs/queues.md'), 'utf8');
+
+function blocks(language: string): string[] {
+  return Array.from(page.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs')), ([, block]) => block!);
+}
+
+/** Runs a worker until its work is done, then presses Ctrl-C. Answers its lines and its exit status. */
+async function work(program: string, args: readonly string[], isDone: (lines: string[]) => Promise<boolean>) {
+  const worker = spawn(program, args);
+  dieWithUs(worker);
+  const ended = once(worker, 'close');
+  const output = { stdout: '', stderr: '' };
+  for (const name of ['stdout', 'stderr'] as const) worker[name].on('data', (text) => (output[name] += text));
+  const lines = () => output.stdout.split('\n').slice(0, -1);
+  try {
+    await until(() => {
+      assert.equal(worker.exitCode, null, output.stderr);
+      return isDone(lines());
+    });
+  } finally {
+    worker.kill('SIGINT');
+  }
+  const [status] = await ended;
+  return { lines: lines(), status };
+}
+
+test('a newcomer gets from a topic to a queue with retries and dead letters', async (t) => {
+  await using broker = await startBroker();
+  const home = tempDirFor(t);
+  const type = async (block: string): Promise<string> => {
+    const npx = `npx() { shift; '${process.execPath}' '${root}/bin/millrace.js' "$@"; }`;
+    const env = { MILLRACE_SERVER: broker.address };
+    const { code, stdout, stderr } = await runCommand('sh', ['-ec', `${npx}\n${block}`], { cwd: home, env });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const save = (name: string, language: string): string => {
+    writeFileSync(join(home, name), blocks(language)[0]!.replace('localhost:9092', broker.address));
+    return join(home, name);
+  };
+  const hasLetters = (count: number) => async (lines: string[]) => {
+    if (!lines.includes(printed.at(-1)!)) return false;
+    return (await broker.read('dlq.mails', { count })).length === count;
+  };
+  // The sources stand in for the package; package.test.ts tries the packed file.
+  const installed = join(home, 'node_modules/millrace');
+  mkdirSync(installed, { recursive: true });
+  writeFileSync(join(installed, 'package.json'), JSON.stringify({ exports: { './queue': './queue.mjs' } }));
+  writeFileSync(join(installed, 'queue.mjs'), `export * from '${root}/embed/queue.ts';`);
+  const [make, fill, look, sendBack, ...others] = blocks('sh');
+  assert.deepEqual(others, []);
+  const printed = blocks('text')[0]!.trimEnd().split('\n');
+
+  await type(make! + fill!);
+  const done = await work(process.execPath, [save('worker.mts', 'ts')], hasLetters(2));
+  assert.deepEqual({ ...done, lines: done.lines.toSorted() }, { lines: printed.toSorted(), status: 0 });
+  const seen = await type(look!);
+  assert.match(seen, /^TOPIC +PARTITION +START +LAG +WAITING +LOCKED/);
+  assert.match(seen, /full@example\.com/);
+  assert.match(await type(sendBack!), /\b2\b/);
+  const values = (await broker.read('mails', { count: 5 })).map(({ value }) => value);
+  assert.deepEqual(values.slice(3), ['nobody', 'full@example.com']);
+
+  await t.test('the worker in Java gets what was sent back', async (java) => {
+    if (!requireApacheKafka(java)) return;
+    const args = [...javaFlags(), '-cp', apacheKafkaClasspath()!, save('Worker.java', 'java')];
+    const { lines } = await work('java', args, hasLetters(2));
+    assert.deepEqual(lines.toSorted(), printed.slice(1).toSorted());
+  });
+});

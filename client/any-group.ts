@@ -1,11 +1,9 @@
 /** Groups whose type the caller does not know: of consumers, share groups and streams groups. */
-import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import type { Assignment, DescribedGroup } from '../engine/protocol/generated/streams-group-describe-response.js';
+import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
 import type { Client } from './client.ts';
-import type { TopicPartition } from './cluster.ts';
 import type { PartitionOffset } from './delete-records.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError } from './errors.ts';
 import {
   describeGroup,
   findCoordinator,
@@ -15,6 +13,7 @@ import {
   setGroupOffsets,
 } from './groups.ts';
 import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from './share-groups.ts';
+import { describeStreamsGroup, partitionsOfTasks } from './streams-groups.ts';
 
 /** Tasks as Kafka Streams names them: `0_3` is partition 3 of subtopology 0. */
 export interface MemberTasks {
@@ -64,36 +63,27 @@ export async function describeAnyGroup(client: Client, group: string): Promise<A
 
 async function describeStreams(client: Client, group: string): Promise<AnyGroup> {
   const coordinator = await findCoordinator(client, group);
-  const answer = await client.call(apiKey.StreamsGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
-  const [found] = answer.groups;
-  refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
-  const { groupState: state, groupEpoch: epoch, assignmentEpoch: targetEpoch, assignorName } = found!;
-  const members = streamsMembers(found!);
+  const found = await describeStreamsGroup(client, group);
+  const { groupState: state, groupEpoch: epoch, assignmentEpoch: targetEpoch, assignorName } = found;
+  const members = streamsMembers(found);
   return { type: 'streams', group, state, assignor: assignorName ?? '', coordinator, epoch, targetEpoch, members };
 }
 
-export function streamsMembers({ topology, members }: DescribedGroup): AnyMember[] {
-  const sources = new Map(
-    topology?.subtopologies?.map(({ subtopologyId, sourceTopics, repartitionSourceTopics }) => {
-      return [subtopologyId, [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]];
+export function streamsMembers(group: DescribedGroup): AnyMember[] {
+  const names = (tasks: readonly TaskIds[]): string[] =>
+    tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => `${subtopologyId}_${partition}`));
+  return group.members.map(
+    ({ memberId, instanceId, clientId, clientHost, memberEpoch, assignment, targetAssignment }) => ({
+      ...{ memberId, instanceId, clientId, clientHost, epoch: memberEpoch, isUpgraded: null },
+      assignment: partitionsOfTasks(group, assignment.activeTasks),
+      targetAssignment: partitionsOfTasks(group, targetAssignment.activeTasks),
+      tasks: {
+        active: names(assignment.activeTasks),
+        standby: names(assignment.standbyTasks),
+        warmUp: names(assignment.warmupTasks),
+      },
     }),
   );
-  const read = ({ activeTasks }: Assignment): TopicPartition[] =>
-    activeTasks.flatMap(({ subtopologyId, partitions }) =>
-      (sources.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
-    );
-  const names = (tasks: Assignment['activeTasks']): string[] =>
-    tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => `${subtopologyId}_${partition}`));
-  return members.map(({ memberId, instanceId, clientId, clientHost, memberEpoch, assignment, targetAssignment }) => ({
-    ...{ memberId, instanceId, clientId, clientHost, epoch: memberEpoch, isUpgraded: null },
-    assignment: read(assignment),
-    targetAssignment: read(targetAssignment),
-    tasks: {
-      active: names(assignment.activeTasks),
-      standby: names(assignment.standbyTasks),
-      warmUp: names(assignment.warmupTasks),
-    },
-  }));
 }
 
 async function isShareGroup(client: Client, group: string): Promise<boolean> {

@@ -1,13 +1,13 @@
 /** Steps of console.test.ts: the pages of share groups, streams groups and dead letters. */
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { apiKey } from '#engine/protocol/api-table.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { resourceType } from '../../client/describe-configs.ts';
 import { retryOf } from '../../client/retries.ts';
 import type { Broker } from '../../embed/index.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { joinAsStreams } from '../support/clients/streams-member.ts';
+import { patienceMs } from '../support/nodes/until.ts';
 
 interface Tour {
   readonly page: Page;
@@ -113,17 +113,7 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
 }
 
 async function seeStreamsGroup({ page, markup, picture }: Tour, client: Client): Promise<void> {
-  const member = { groupId: 'counter', memberId: 'a-member' };
-  const tasks = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
-  const topology = { epoch: 0, subtopologies: [{ subtopologyId: '0', sourceTopics: ['jobs'] }] };
-  let request: object = { ...tasks, topology, processId: 'a-process', rebalanceTimeoutMs: patienceMs };
-  await until(async () => {
-    const options = { coordinatorOf: { group: 'counter' } };
-    const answer = await client.call(apiKey.StreamsGroupHeartbeat, { ...member, ...request }, options);
-    assert.equal(answer.errorCode, 0, answer.errorMessage ?? '');
-    request = { memberEpoch: answer.memberEpoch };
-    return answer.activeTasks?.length === 1;
-  });
+  await joinAsStreams(client, 'counter', 'jobs');
   await page.goto('/#/groups');
   await page.getByRole('link', { name: 'counter' }).waitFor();
   assert.deepEqual((await cellsOf(page, 'counter')).slice(2), ['1', '1', 'Stable', 'streams']);

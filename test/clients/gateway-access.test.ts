@@ -188,6 +188,12 @@ test('a browser logs in at the OpenID provider, and only editors may change some
   const refused = await fetch(`${root}/config/orders?x=1`, change);
   assert.equal(refused.status, 403);
   assert.match(await refused.text(), /you can only read here/);
+  for (const action of ['replays', 'purges']) {
+    const path = `/console/api/dead-letters/dlq.orders/${action}`;
+    const answer = await fetch(`${root}${path}`, { method: 'POST', headers: { cookie: vera }, body: '{}' });
+    assert.equal(answer.status, 403);
+    await eventually(async () => readFileSync(audit, 'utf8').includes(path), 'the attempt is written down');
+  }
 
   provider.person = { subject: 'olga', others: { groups: ['guests', 'operators'] } };
   const olga = await logInByProvider();

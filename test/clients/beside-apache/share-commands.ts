@@ -4,14 +4,17 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../client/client.ts';
-import { shareGroupOffsets } from '../../../client/share-groups.ts';
+import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { tool } from '../../support/apache/apache-tools.ts';
 import { compareCommands, type Line } from '../../support/apache/same-command.ts';
+import { joinAsStreams } from '../../support/clients/streams-member.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
-const brokers = () => [nodes.theirs];
+const brokers = () => byLength([nodes.ours], [nodes.theirs, nodes.ours]);
 
 function compare(bootstrap: string, lines: readonly Line[]): Promise<void> {
   return compareCommands(nodes.tools, lines, {
@@ -121,4 +124,28 @@ test('a share group with a member is described, and refuses changes', async (t) 
       groups('--reset-offsets --group busy --topic busy --to-earliest --execute'),
     ]);
   }
+});
+
+test('kafka-groups and kafka-configs know share groups and streams groups', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
+    await using client = await connect({ bootstrap });
+    await client.admin.createTopic({ name: 'of-all-types', partitions: 1 });
+    await setShareGroupOffsets(client, 'a-share-group', [{ topic: 'of-all-types', partition: 0, offset: 0 }]);
+    await joinAsStreams(client, 'a-streams-group', 'of-all-types');
+  }
+  const settings = 'share.auto.offset.reset=earliest,streams.num.standby.replicas=1,errors.deadletterqueue.topic.name=';
+  await nodes.same(tool.configs, ['--alter', '--group', 'a-share-group', '--add-config', settings]);
+  assert.match(await nodes.same(tool.configs, ['--describe', '--all', '--group', 'a-share-group']), /=earliest/);
+  await compare(nodes.ours.bootstrap, [
+    ...['', '--streams', '--group-type share', '--protocol streams', '--consumer'].map((words) => {
+      return { line: `kafka-groups --list ${words}`, anyOrder: true } as const;
+    }),
+    'kafka-configs --describe --entity-type groups --entity-name a-streams-group',
+    'kafka-configs --describe --all --group a-share-group',
+    'kafka-configs --alter --group a-streams-group --add-config streams.num.standby.replicas=99',
+    'kafka-consumer-groups --describe --group a-streams-group',
+    groups('--describe --group a-streams-group'),
+    groups('--delete --group a-streams-group'),
+  ]);
 });

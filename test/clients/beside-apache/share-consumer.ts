@@ -1,15 +1,18 @@
 /** Our share consumer does the same on Apache Kafka's broker and on ours. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { run } from '../../../cli/millrace.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import type { ShareConsumer } from '../../../client/share/consumer.ts';
 import type { LockedRecord } from '../../../client/share/locked-records.ts';
 import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { runOurs } from '../../support/apache/same-command.ts';
+import { joinAsStreams } from '../../support/clients/streams-member.ts';
 import { patienceMs, until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
-const brokers = () => [nodes.theirs];
+const brokers = () => [nodes.theirs, nodes.ours];
 
 /** A topic with one batch in each partition, and a group of the same name that begins at its first record. */
 async function fill(client: Client, name: string, partitions: number, count: number): Promise<void> {
@@ -85,5 +88,42 @@ test('share consumers get each record of several partitions once between them', 
     await Promise.all([work('record_limit'), work('record_limit'), work('batch_optimized')]);
     assert.deepEqual([done.length, new Set(done).size], [300, 300]);
     await lagIs(client, 'many', 0);
+  }
+});
+
+test('millrace group shows share groups and streams groups; Apache Kafka tells of no locks', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  for (const { bootstrap } of brokers()) {
+    const ifOurs = (count: number): number | null => (bootstrap === nodes.ours.bootstrap ? count : null);
+    const group = async (words: string): Promise<Record<string, unknown>[]> => {
+      const { stdout, stderr } = await runOurs(run, `group ${words} --format json --server ${bootstrap}`.split(' '));
+      assert.equal(stderr, '');
+      return JSON.parse(stdout);
+    };
+    await using client = await connect({ bootstrap });
+    await fill(client, 'shown', 1, 9);
+    const settings = { group: 'shown', topics: ['shown'], acquireMode: 'record_limit', maxRecords: 4 } as const;
+    await using consumer = client.shareConsumer(settings);
+    const records = await read(consumer);
+    records[1]!.accept();
+    records[2]!.release();
+    await consumer.commit();
+    await lagIs(client, 'shown', 8);
+    const counts = { waiting: ifOurs(6), locked: ifOurs(2), paused: ifOurs(0), toDeadLetters: ifOurs(0) };
+    const place = { topic: 'shown', partition: 0 };
+    assert.deepEqual(await group('describe shown'), [
+      { ...place, start: 0, lag: 8, ...counts, mostDeliveries: ifOurs(1) },
+    ]);
+    const [member] = await group('members shown');
+    assert.deepEqual([member!.locked, member!.reads], [ifOurs(2), ['shown-0']]);
+    await consumer.close();
+    await group('reset shown --topic shown --to 7');
+    await lagIs(client, 'shown', 2);
+    assert.equal((await group('describe shown'))[0]!.waiting, ifOurs(2));
+
+    await joinAsStreams(client, 'shown-streams', 'shown');
+    const [thread] = await group('members shown-streams');
+    assert.deepEqual([thread!.active, thread!.standby, thread!.reads], [['0_0'], [], ['shown-0']]);
+    assert.deepEqual(await group('describe shown-streams'), []);
   }
 });

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { Client } from '../../../client/client.ts';
+import { until } from '../nodes/until.ts';
+import { reading, StreamsThread } from './streams-threads.ts';
+
+/** Makes a streams group whose only member reads a topic. The member stays until its session ends. */
+export async function joinAsStreams(client: Client, group: string, topic: string): Promise<void> {
+  const topology = { epoch: 0, subtopologies: [reading('0', [topic])] };
+  const thread = new StreamsThread({ groupId: group, memberId: 'a-member' }, { topology, processId: 'a-process' });
+  await until(async () => {
+    const answer = await client.call(apiKey.StreamsGroupHeartbeat, thread.heartbeat(), { coordinatorOf: { group } });
+    assert.equal(answer.errorCode, 0, answer.errorMessage ?? '');
+    thread.hear(answer);
+    return thread.told.size > 0;
+  });
+}

@@ -38,7 +38,7 @@ const cellsOf = async (page: Page, text: string): Promise<string[]> =>
 async function seeShareGroup({ page, broker, markup, answer, picture }: Tour, client: Client): Promise<void> {
   const set = new Map([
     ['share.auto.offset.reset', 'earliest'],
-    ['share.record.lock.duration.ms', '60000'],
+    ['share.record.lock.duration.ms', '3600000'],
     ['errors.deadletterqueue.topic.name', 'dlq.jobs'],
   ]);
   await alterConfigs(client, { type: resourceType.group, name: 'workers' }, { set });

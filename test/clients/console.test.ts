@@ -30,6 +30,10 @@ test('from an empty broker to topics, records, groups, schemas and users', async
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:ANONYMOUS',
       'allow.everyone.if.no.acl.found': 'true',
+      // Locks and sessions outlast the test.
+      'group.share.max.record.lock.duration.ms': '3600000',
+      'group.streams.max.session.timeout.ms': '3600000',
+      'group.streams.session.timeout.ms': '3600000',
     },
   });
   const problems: string[] = [];

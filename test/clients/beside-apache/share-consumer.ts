@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../../cli/millrace.ts';
+import { alterConfigs } from '../../../client/alter-configs.ts';
 import { type Client, connect } from '../../../client/client.ts';
+import { resourceType } from '../../../client/describe-configs.ts';
 import type { ShareConsumer } from '../../../client/share/consumer.ts';
 import type { LockedRecord } from '../../../client/share/locked-records.ts';
 import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
@@ -16,6 +18,8 @@ const brokers = () => [nodes.theirs, nodes.ours];
 
 /** A topic with one batch in each partition, and a group of the same name that begins at its first record. */
 async function fill(client: Client, name: string, partitions: number, count: number): Promise<void> {
+  const set = new Map([['share.record.lock.duration.ms', '60000']]);
+  await alterConfigs(client, { type: resourceType.group, name }, { set });
   await client.admin.createTopic({ name, partitions });
   await using producer = client.producer({ lingerMs: 20 });
   const places = Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, offset: 0 }));
@@ -30,7 +34,10 @@ const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each
 
 /** Apache Kafka stores a start offset with the next change, so only the lag tells at once. */
 function lagIs(client: Client, group: string, lag: number): Promise<void> {
-  return until(async () => (await shareGroupOffsets(client, group)).every((each) => each.lag === lag));
+  return until(async () => {
+    const offsets = await shareGroupOffsets(client, group);
+    return offsets.length > 0 && offsets.every((each) => each.lag === lag);
+  });
 }
 
 test('a share consumer accepts, releases, rejects and renews, and gives the rest back when it closes', async (t) => {
@@ -119,7 +126,8 @@ test('millrace group shows share groups and streams groups; Apache Kafka tells o
     await consumer.close();
     await group('reset shown --topic shown --to 7');
     await lagIs(client, 'shown', 2);
-    assert.equal((await group('describe shown'))[0]!.waiting, ifOurs(2));
+    // A leader tells of its former state for up to a second after the last member has left.
+    await until(async () => (await group('describe shown'))[0]!.waiting === ifOurs(2));
 
     await joinAsStreams(client, 'shown-streams', 'shown');
     const [thread] = await group('members shown-streams');

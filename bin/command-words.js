@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 /** First words of `millrace` that are commands (cli/millrace.ts). `start` begins the command line of a node. */
 export const commandWords = new Set([
   'apply',
+  'balance',
   'certificate',
   'cluster',
   'completion',
@@ -16,6 +17,7 @@ export const commandWords = new Set([
   'gateway',
   'group',
   'help',
+  'node',
   'produce',
   'status',
   'stop',

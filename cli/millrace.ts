@@ -2,6 +2,7 @@
 import { Command as Commander, CommanderError, Option } from 'commander';
 import manifest from '#package.json' with { type: 'json' };
 import type { Command } from './kit/command.ts';
+import { addBalance } from './millrace/balance.ts';
 import { addCertificate } from './millrace/certificate.ts';
 import { addCompletion } from './millrace/completion.ts';
 import { addConfig } from './millrace/config.ts';
@@ -15,6 +16,7 @@ import { addDoctor } from './millrace/doctor.ts';
 import { addExamples } from './millrace/examples.ts';
 import { addGateway } from './millrace/gateway.ts';
 import { addGroup } from './millrace/group.ts';
+import { addNodeLife } from './millrace/node-life.ts';
 import { addNodes } from './millrace/nodes.ts';
 import { addProduce } from './millrace/produce.ts';
 import { addStatus } from './millrace/status.ts';
@@ -55,6 +57,8 @@ export function makeProgram(context: Context): Commander {
     .configureHelp({ showGlobalOptions: true });
   for (const add of [
     addNodes,
+    addNodeLife,
+    addBalance,
     addStatus,
     addTopic,
     addProduce,

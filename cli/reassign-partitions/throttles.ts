@@ -8,9 +8,12 @@ import type { OngoingReassignment } from '../../client/reassignments.ts';
 import { replicasOf } from './directories.ts';
 import type { PlacedPartition } from './plan.ts';
 
-const rates = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const;
+export const throttledRates = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const;
 const directoryRate = 'replica.alter.log.dirs.io.max.bytes.per.second';
-const lists = { from: 'leader.replication.throttled.replicas', to: 'follower.replication.throttled.replicas' } as const;
+export const throttledLists = {
+  from: 'leader.replication.throttled.replicas',
+  to: 'follower.replication.throttled.replicas',
+} as const;
 
 /** The brokers that a partition is read from while it moves, and those that it is copied to. */
 interface Move extends TopicPartition {
@@ -51,12 +54,12 @@ export async function throttleMoves(
   const moves = allMoves(ongoing, plan, current);
   for (const [topic, own] of Map.groupBy(moves, (move) => move.topic)) {
     const set = new Map([
-      [lists.from, replicaList(own.map(({ partition, from }) => ({ topic, partition, replicas: from })))],
-      [lists.to, replicaList(own.map(({ partition, to }) => ({ topic, partition, replicas: to })))],
+      [throttledLists.from, replicaList(own.map(({ partition, from }) => ({ topic, partition, replicas: from })))],
+      [throttledLists.to, replicaList(own.map(({ partition, to }) => ({ topic, partition, replicas: to })))],
     ]);
     await alterConfigs(client, { type: resourceType.topic, name: topic }, { set });
   }
-  const set = new Map(rates.map((rate) => [rate, String(bytesPerSecond)]));
+  const set = new Map(throttledRates.map((rate) => [rate, String(bytesPerSecond)]));
   await alterBrokers(client, new Set(moves.flatMap(({ from, to }) => [...from, ...to])), { set });
 }
 
@@ -84,11 +87,15 @@ export async function endThrottles(
   const brokers = new Set([...(await client.admin.nodes()), ...plan.flatMap(({ replicas }) => replicas)]);
   const ids = [...brokers].sort((a, b) => a - b);
   say(`Clearing broker-level throttles on broker${ids.length === 1 ? '' : 's'} ${ids.join(',')}`);
-  await alterBrokers(client, ids, { remove: [...rates, directoryRate] });
+  await alterBrokers(client, ids, { remove: [...throttledRates, directoryRate] });
   const topics = [...new Set(plan.map(({ topic }) => topic))];
   say(`Clearing topic-level throttles on topic${topics.length === 1 ? '' : 's'} ${topics.join(',')}`);
   for (const name of topics) {
-    await alterConfigs(client, { type: resourceType.topic, name }, { remove: [lists.from, lists.to] });
+    await alterConfigs(
+      client,
+      { type: resourceType.topic, name },
+      { remove: [throttledLists.from, throttledLists.to] },
+    );
   }
 }
 

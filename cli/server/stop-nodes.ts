@@ -3,12 +3,24 @@ import { join } from 'node:path';
 import { CommandError } from '../kit/command-error.ts';
 import { installation } from '../kit/installation.ts';
 import { readPropertiesIfThere } from '../kit/properties-file.ts';
-import { listProcesses, nodesAmong, readSignal, selectNodes, signalNodes, type Wanted } from './running-nodes.ts';
+import {
+  listProcesses,
+  nodesAmong,
+  type RunningNode,
+  readSignal,
+  selectNodes,
+  signalNodes,
+  type Wanted,
+} from './running-nodes.ts';
+
+/** The nodes of this installation. */
+export function runningNodes(): RunningNode[] {
+  return nodesAmong(listProcesses(), realpathSync(join(installation, 'bin/millrace.js')), readPropertiesIfThere);
+}
 
 /** Sends SIGTERM (or the signal in SIGNAL) to nodes of this installation. Throws CommandError. */
 export function stopNodes(wanted: Wanted): void {
-  const launcher = realpathSync(join(installation, 'bin/millrace.js'));
-  const found = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfThere), wanted);
+  const found = selectNodes(runningNodes(), wanted);
   if (found.length === 0) throw new CommandError('No kafka server to stop');
   const failures = signalNodes(found, readSignal(process.env.SIGNAL || 'TERM'), (pid, signal) => {
     process.kill(pid, signal);

@@ -1,0 +1,50 @@
+/** How much of each measure a broker should have. */
+import { measures, sumOf } from './model.ts';
+import { firstOfLeader, type Holder, type Piece } from './scales.ts';
+
+/** Halvings of an interval, after which a double has no more digits. */
+const searchSteps = 64;
+
+/**
+ * Equal parts for all members, and parts of the bytes on disk by the size of their disks. A rack has a replica of each
+ * partition or so, however few brokers it has: those of a small rack get more.
+ *
+ * @param isDealt whether the load of a broker is dealt out to the members.
+ */
+export function setShares(
+  members: readonly Holder[],
+  pieces: readonly Piece[],
+  isDealt: (holder: Holder) => boolean,
+  tolerance: number,
+): void {
+  const racks = [...Map.groupBy(members, ({ broker }) => broker.rack).values()];
+  const knowsDisks = members.every(({ broker }) => (broker.capacityBytes ?? 0) > 0);
+  const dealtCounts = pieces.map(({ holders }) => holders.filter(isDealt).length);
+  for (const [measure, name] of measures.entries()) {
+    const weightOf = ({ broker }: Holder): number => (name === 'disk' && knowsDisks ? broker.capacityBytes! : 1);
+    let [total, least, most] = [0, 0, 0];
+    for (const [at, { holders, weights }] of pieces.entries()) {
+      const isOfLeader = measure >= firstOfLeader;
+      const count = isOfLeader ? Number(isDealt(holders[0])) : dealtCounts[at];
+      total += weights[measure] * count;
+      least += isOfLeader ? 0 : weights[measure] * Math.floor(count / racks.length);
+      most += weights[measure] * Math.ceil(count / racks.length);
+    }
+    const rackWeights = racks.map((rack) => sumOf(rack, weightOf));
+    for (const [at, part] of divide(total, rackWeights, least, most).entries()) {
+      for (const holder of racks[at]) holder.setShare(measure, (part * weightOf(holder)) / rackWeights[at], tolerance);
+    }
+  }
+}
+
+/** Parts of `total` in proportion to the weights, as far as each stays between `least` and `most`. */
+function divide(total: number, weights: readonly number[], least: number, most: number): number[] {
+  const partsAt = (factor: number): number[] => weights.map((each) => Math.min(most, Math.max(least, factor * each)));
+  let [low, high] = [0, total / Math.min(...weights)];
+  for (let step = 0; step < searchSteps; step++) {
+    const middle = (low + high) / 2;
+    if (sumOf(partsAt(middle), (part) => part) < total) low = middle;
+    else high = middle;
+  }
+  return partsAt(high);
+}

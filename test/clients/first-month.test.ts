@@ -1,0 +1,251 @@
+/** docs/first-month.md as it is typed, under load. Between its steps, the same cluster meets the rest of `balance` and `node`. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable, Writable } from 'node:stream';
+import { after, test } from 'node:test';
+import { runCommand } from '../../cli/kit/run-command.ts';
+import { run } from '../../cli/millrace.ts';
+import { alterConfigs } from '../../client/alter-configs.ts';
+import { type Client, connect } from '../../client/client.ts';
+import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { groupOffsets } from '../../client/groups.ts';
+import { describeMembers } from '../../client/quorum.ts';
+import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
+import { informed } from '../support/clients/quorum-calls.ts';
+import { isRunning, pidOf } from '../support/nodes/daemon.ts';
+import { eventually, until } from '../support/nodes/until.ts';
+import { SteadyWriter } from './first-month/steady-writer.ts';
+import { type PageHost, TypedPage } from './first-month/typed-page.ts';
+
+const page = await TypedPage.open();
+const [first, second, third, fourth] = page.hosts;
+const three = [first, second, third];
+const orders = { type: resourceType.topic, name: 'orders' };
+let client: Client;
+let writer: SteadyWriter;
+let hasFailed = false;
+
+after(async () => {
+  await client?.close();
+  await writer?.stop().catch((error: unknown) => assert.ok(hasFailed, String(error)));
+  for (const host of page.hosts) await page.kill(host);
+});
+
+/** Each step builds on those before it. */
+function step(title: string, work: () => Promise<void>): void {
+  test(title, async () => {
+    assert.ok(!hasFailed, 'an earlier step failed');
+    hasFailed = true;
+    await work();
+    hasFailed = false;
+  });
+}
+
+/** `millrace` in this process, which is much cheaper than in one of its own. */
+function begin(line: string) {
+  const printed = { text: '' };
+  const out = new Writable({
+    write(chunk, _encoding, done) {
+      printed.text += chunk;
+      done();
+    },
+  });
+  const streams = { stdin: Readable.from([]), stdout: out, stderr: out };
+  return { printed, ended: runCommand(run, [...line.split(' '), '--server', page.bootstrap], streams) };
+}
+
+async function millrace(line: string, status = 0): Promise<string> {
+  const { printed, ended } = begin(line);
+  assert.equal(await ended, status, printed.text);
+  return printed.text;
+}
+
+async function allInformed(): Promise<void> {
+  const up = await client.admin.nodes();
+  const runs = ({ home, id }: PageHost): boolean => up.includes(id) && pidOf(home, id) !== null;
+  await informed(page.hosts.filter(runs).map(({ port }) => port));
+}
+
+async function partitionsOfOrders() {
+  await allInformed();
+  return (await client.admin.topic('orders')).partitions;
+}
+
+async function replicasOn({ id }: PageHost): Promise<number> {
+  return (await partitionsOfOrders()).filter(({ replicas }) => replicas.includes(id)).length;
+}
+
+async function throttles(): Promise<string[]> {
+  await allInformed();
+  const found = await describeConfigs(client, [orders, { type: resourceType.broker, name: '' }]);
+  return found.flat().flatMap(({ name, value }) => (name.includes('throttled') && value ? `${name}=${value}` : []));
+}
+
+async function voters(): Promise<string[]> {
+  const members = await describeMembers((key, request) => client.call(key, request));
+  return members.flatMap(({ id, role, directoryId }) => (role === 'observer' ? [] : `${id} ${directoryId}`)).sort();
+}
+
+function votersOnDisks(hosts: readonly PageHost[]): string[] {
+  return hosts.map(
+    ({ id, data }) => `${id} ${/directory\.id=(.*)/.exec(readFileSync(join(data, 'meta.properties'), 'utf8'))![1]}`,
+  );
+}
+
+async function assertWhole({ id }: PageHost): Promise<void> {
+  for (const { replicas, inSyncReplicas, leader } of await partitionsOfOrders()) {
+    assert.ok(inSyncReplicas.includes(id) && (replicas[0] !== id || leader === id));
+  }
+}
+
+step('day 1: one node founds the cluster, and two join it with their votes', async () => {
+  assert.match(await page.next(4), new RegExp(`Giving node ${third.id} a vote\\.\nNode ${third.id} votes`));
+  client = await connect({ bootstrap: page.bootstrap });
+  assert.deepEqual(await voters(), votersOnDisks(three));
+});
+
+step('day 2: a topic is declared and used', async () => {
+  assert.match(await page.next(), /retention\.ms: 2592000000[\s\S]*the first order\n$/);
+  await using producer = client.producer({ batchBytes: 2000 });
+  const value = 'x'.repeat(1000);
+  await Promise.all(
+    Array.from({ length: 1200 }, (_, at) => producer.send({ topic: 'orders', partition: at % 12, value })),
+  );
+  writer = new SteadyWriter(client, 'orders', 12);
+});
+
+step('week 2: a node restarts, and is in sync and leads when the command ends', async () => {
+  const before = pidOf(second.home, second.id)!;
+  assert.match(await page.next(), /Stopping node[\s\S]*Starting node[\s\S]*is back/);
+  assert.notEqual(pidOf(second.home, second.id), before);
+  await assertWhole(second);
+});
+
+step('what would do harm is refused before anything changes', async () => {
+  assert.match(await millrace(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
+  assert.match(await millrace('node drain 9', 1), /The cluster has no node 9/);
+  assert.match(await millrace(`node restart ${first.id}`, 1), /Say how it stops and starts/);
+  assert.match(await millrace('node restart', 1), /Name the nodes to restart/);
+  const twin = join(fourth.home, 'twin.properties');
+  writeFileSync(twin, readFileSync(join(third.home, 'server.properties'), 'utf8').replace(third.data, fourth.data));
+  assert.match(await millrace(`node add ${twin}`, 1), /The cluster has a node \d+ already/);
+  assert.match(await millrace(`node replace ${twin}`, 1), /still runs/);
+  assert.deepEqual(readdirSync(fourth.data), []);
+  await client.admin.createTopic({ name: 'single', partitions: 3, replicationFactor: 1 });
+  await allInformed();
+  assert.match(
+    await millrace('node restart --all --stop-with false --start-with false', 1),
+    /no replica can be spared in 1 partition \(single-/,
+  );
+  await client.admin.deleteTopic('single');
+});
+
+step('week 3: a new broker is filled, and a plan finds nothing more', async () => {
+  assert.match(
+    await page.next(),
+    new RegExp(`orders-\\d+ \\(1\\d\\d kB\\) moves from broker \\d+ to broker ${fourth.id}`),
+  );
+  assert.ok((await replicasOn(fourth)) >= 7);
+  assert.match(
+    await page.next(),
+    /BYTES IN.*\n\s*\d+ .* [1-9][\d.]* k?B\/s[\s\S]*Nothing to move[\s\S]*Nothing to move/,
+  );
+  assert.deepEqual(await throttles(), []);
+});
+
+step("an interrupted drain leaves no throttle but the operator's, and a killed one is continued", async () => {
+  const own = `leader.replication.throttled.replicas=99:${first.id}`;
+  await alterConfigs(client, orders, { set: new Map([own.split('=') as [string, string]]) });
+  await allInformed();
+  const drain = `node drain ${fourth.id} --sample 0 --throttle`;
+  const isMoving = async () => (await listReassignments(client)).keys().some((name) => name.startsWith('orders'));
+  const { printed, ended } = begin(`${drain} 1kB`);
+  await until(isMoving, 'the drain has begun');
+  process.emit('SIGINT', 'SIGINT');
+  assert.equal(await ended, 1);
+  assert.match(printed.text, /Cancelled \d+ unfinished move.*\nStopped: the run was interrupted/);
+  assert.deepEqual([await throttles(), await isMoving()], [[own], false]);
+
+  const killed = page.attempt(first, `echo $$ > drain.pid; exec millrace ${drain} 1kB`);
+  await until(isMoving, 'the drain has begun again');
+  process.kill(Number(readFileSync(join(first.home, 'drain.pid'), 'utf8')), 'SIGKILL');
+  await killed;
+  assert.equal((await throttles()).length, 4);
+  assert.match(await millrace(`${drain} 50MB`), /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/);
+  assert.deepEqual([await throttles(), await replicasOn(fourth)], [[own], 0]);
+});
+
+step(
+  'a drained broker stays empty until it is added again, and then auto fills it and evens out the leaders',
+  async () => {
+    assert.deepEqual(
+      JSON.parse(await millrace('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
+      0,
+    );
+    assert.match(await millrace(`node add ${fourth.id} --no-fill`), /Opening broker/);
+    const replicas = three.map(({ id }) => id);
+    await alterReassignments(
+      client,
+      Array.from({ length: 12 }, (_, partition) => ({ topic: 'orders', partition, replicas })),
+      false,
+    );
+    const { printed, ended } = begin('balance auto --every 1 --sample 0');
+    await until(() => /done, [\s\S]*Nothing to move/.test(printed.text), 'auto has balanced the cluster');
+    process.emit('SIGTERM', 'SIGTERM');
+    assert.equal(await ended, 0);
+    const { brokers, partitions } = JSON.parse(await millrace('balance plan --sample 0 --format json'));
+    const counts = brokers.map(({ before }: { before: Record<string, number> }) => [
+      Math.abs(before.replicas - 12) <= 1,
+      before.leaders,
+    ]);
+    assert.deepEqual([counts, partitions], [Array(4).fill([true, 4]), []]);
+  },
+);
+
+step('week 3: the broker leaves', async () => {
+  assert.match(await page.next(), /Cordoning[\s\S]*Stopping node[\s\S]*has left the cluster/);
+  await until(() => !isRunning(pidOf(fourth.home, fourth.id)!), 'its process has ended');
+  await page.kill(fourth);
+  assert.equal(await replicasOn(fourth), 0);
+  assert.match(await millrace(`node drain ${fourth.id}`, 1), /The cluster has no node/);
+});
+
+step('week 4: while a node is dead no other may restart; it comes back with its partitions and its vote', async () => {
+  await page.loseDisk(third);
+  await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
+  await allInformed();
+  const refusal = await millrace(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
+  assert.match(refusal, /Gave up .* can stop: too few other replicas are in sync/);
+  await writer.goesOn(12);
+  assert.match(await page.next(), /Taking the vote from[\s\S]*Giving node \d+ a vote[\s\S]*is back/);
+  assert.deepEqual(await voters(), votersOnDisks(three));
+  await assertWhole(third);
+  assert.deepEqual(writer.failures, []);
+});
+
+step('days 29 and 30: a backup under load gives back every record and the offsets of groups', async () => {
+  const offsets = await groupOffsets(client, 'billing');
+  assert.ok(offsets.length > 0);
+  await page.next();
+  const saved = [...writer.acknowledged];
+  await page.next();
+  await writer.goesOn(2);
+  await writer.stop();
+  for (const host of three) await page.loseDisk(host);
+  await page.next();
+  await eventually(async () =>
+    (await client.admin.allTopics()).flatMap(({ partitions }) => partitions).every(({ leader }) => leader >= 0),
+  );
+  assert.match(await page.next(), /orders/);
+  const lines = readFileSync(join(first.home, 'orders.txt'), 'utf8').trimEnd().split('\n');
+  const found = new Set(lines);
+  assert.deepEqual(
+    ['the first order', ...saved].filter((value) => !found.has(value)),
+    [],
+  );
+  assert.equal(lines.filter((line) => line.startsWith('xxx')).length, 1200);
+  assert.equal(found.size, lines.length - 1199, 'no record is there twice');
+  assert.deepEqual(await groupOffsets(client, 'billing'), offsets);
+  assert.deepEqual(page.blocks, []);
+});

@@ -1,6 +1,6 @@
 import type { Acquired } from '../protocol/share-calls.ts';
 import type { Batches } from './batches.ts';
-import { type Lot, recordState, type Span, type Spans, sizeOf } from './spans.ts';
+import { type Lot, mostOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
 /** What one member asks of one partition. */
 export interface Demand {
@@ -40,7 +40,7 @@ export class Acquisition {
     const { spans, demand } = this;
     const mayGoOn = spans.count(recordState.available) === 0 || this.takeKnown();
     if (mayGoOn && this.leftCount > 0 && room > 0 && spans.end < demand.upTo) {
-      this.takeNew(spans.end, demand.upTo - 1, Math.min(this.leftCount, room));
+      this.takeNew(spans.end, Math.min(demand.upTo, spans.start + mostOffsets) - 1, Math.min(this.leftCount, room));
     }
     return rangesOf(this.locked);
   }

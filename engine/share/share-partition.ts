@@ -11,13 +11,7 @@ import { checkAcknowledgements } from './acknowledgements.ts';
 import { Acquisition, type Demand } from './acquisition.ts';
 import type { Batches } from './batches.ts';
 import { pauseMs, type ShareSettings } from './settings.ts';
-import { isDone, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
-
-/**
- * With pauses the start offset stands still for long, so finished records above it do not count as locks. This many
- * offsets at most are tracked then: their stored state must fit into one record.
- */
-const mostOffsetsWithPauses = 40_000;
+import { isDone, mostOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
 /** What the share coordinator has yet to be told. */
 export interface Changes {
@@ -237,12 +231,15 @@ export class SharePartition {
     };
   }
 
-  /** How many new records may be handed out. As in Apache Kafka, every offset from the start on counts as a lock. */
+  /**
+   * How many new records may be handed out. As in Apache Kafka, every offset from the start on counts as a lock. With
+   * pauses the start stands still for long, so finished records do not count then.
+   */
   private room(): number {
     const { start, end, doneCount } = this.spans;
     const { maxLocks, backoffMs } = this.settings();
     const room = maxLocks - (end - start);
-    return backoffMs === 0 ? room : Math.min(room + doneCount, mostOffsetsWithPauses - (end - start));
+    return backoffMs === 0 ? room : Math.min(room + doneCount, mostOffsets - (end - start));
   }
 
   /** The limit may have been lowered since the records came back. */

@@ -13,6 +13,9 @@ export const recordState = {
 } as const;
 export type RecordState = (typeof recordState)[keyof typeof recordState];
 
+/** No record is handed out further from the start, even in a larger batch: the state must fit into one record. */
+export const mostOffsets = 40_000;
+
 /** Records that were first handed out together. If they keep failing, ever smaller parts of them are handed out. */
 export interface Lot {
   readonly size: number;

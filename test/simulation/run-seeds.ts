@@ -3,12 +3,13 @@ import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './
 import { faultKinds } from './faults/kinds.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { delayPaths } from './workload/delayed-records.ts';
+import { sharePaths } from './workload/queues.ts';
 
 /** From so many seeds on, what was never seen is a failure: either it cannot happen any more or nobody looks for it. */
 const seedsThatShowAll = 100;
 
 /** Each kind has its own runs for the same seeds. */
-export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays'>;
+export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays' | 'withShares'>;
 
 export interface SeedsResult {
   readonly runs: number;
@@ -53,7 +54,8 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({ withData, withTransactions, withDelays }: SeedKind): string[] {
+function namesToBeSeen({ withData, withTransactions, withDelays, withShares }: SeedKind): string[] {
+  if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : courseFaults)];
   // Memory of all replicas at once is not lost where records rest on it.
@@ -78,7 +80,7 @@ export function describeFailure(result: SimulationResult): string {
   const { seed, withData, withTransactions, failure, plan, lastLines } = result;
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
-  const kind = `${withData ? ' --data' : ''}${withTransactions ? ' --transactions' : ''}`;
+  const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
   const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

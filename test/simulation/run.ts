@@ -9,7 +9,7 @@ import type { SimulationResult } from './simulate.ts';
  * `--seeds from..to`, or `--minutes M [--from N]`: many; with `--first` until one fails.
  * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
- * With `--delays` most records on whole brokers are delayed.
+ * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
  */
 const { values } = parseArgs({
   options: {
@@ -23,6 +23,7 @@ const { values } = parseArgs({
     first: { type: 'boolean', default: false },
     data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
+    shares: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
   },
@@ -53,7 +54,7 @@ async function shrunk(result: SimulationResult): Promise<void> {
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData = values.data || values.groups || values.delays;
+const withData = values.data || values.groups || values.delays || values.shares;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
@@ -62,6 +63,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withData,
   withTransactions: values.transactions,
   withDelays: values.delays,
+  withShares: values.shares,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

@@ -15,6 +15,7 @@ import { DataClient } from './workload/data-client.ts';
 import { DelayedRecords, delayedConfigs } from './workload/delayed-records.ts';
 import { Groups } from './workload/groups.ts';
 import { PartitionMoves } from './workload/partition-moves.ts';
+import { drawShareSetup, Queues } from './workload/queues.ts';
 import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
 import { TopicChanges } from './workload/topic-changes.ts';
 import { Transactions } from './workload/transactions.ts';
@@ -54,6 +55,8 @@ export interface SimulationOptions {
   readonly withTransactions?: boolean;
   /** With `withData`: most records are delayed. */
   readonly withDelays?: boolean;
+  /** With `withData`: a share group works the records off. */
+  readonly withShares?: boolean;
 }
 
 export interface SimulationResult {
@@ -61,6 +64,7 @@ export interface SimulationResult {
   readonly withData: boolean;
   readonly withTransactions: boolean;
   readonly withDelays: boolean;
+  readonly withShares: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -80,7 +84,9 @@ export function setupOf(seed: number, withData: boolean): Setup {
   return setupFrom(new World(seed, null).chance(), { seed, withData });
 }
 
-function setupFrom(random: SeededRandom, { withData = false, withTransactions, withDelays }: SimulationOptions): Setup {
+function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
+  const { withData = false, withTransactions, withDelays, withShares } = options;
+  if (withShares === true) return drawShareSetup(random);
   if (withDelays === true) return { ...drawSetup(random, true), groups: 0 };
   return withTransactions === true ? drawTransactionSetup(random) : drawSetup(random, withData);
 }
@@ -105,6 +111,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withData: options.withData === true,
     withTransactions: options.withTransactions === true,
     withDelays: options.withDelays === true,
+    withShares: options.withShares === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -150,6 +157,7 @@ class Simulation {
     const { dataPartitions } = setup;
     const hasTrueClocks = this.plan.every(({ kind }) => kind !== 'clock jump');
     if (dataPartitions === 0 || setup.transactions > 0) this.#records = null;
+    else if (options.withShares === true) this.#records = new Queues(this.cluster, this.#client, world.chance());
     else if (options.withDelays === true)
       this.#records = new DelayedRecords(this.cluster, world.chance(), hasTrueClocks);
     else this.#records = new Records(this.cluster, new DataClient(this.cluster), world.chance(), dataPartitions);

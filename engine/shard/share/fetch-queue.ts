@@ -16,12 +16,16 @@ export class FetchQueue {
     return this.tickets.size;
   }
 
+  join(memberId: string): void {
+    if (!this.tickets.has(memberId)) this.toEnd(memberId);
+  }
+
   add(seat: Seat): void {
     this.asking.push(seat);
     if (seat.ticket !== -1) return;
     const { seats } = this;
     const { memberId } = seat.fetch;
-    if (!this.tickets.has(memberId)) this.toEnd(memberId);
+    this.join(memberId);
     seat.ticket = this.tickets.get(memberId)!;
     let index = seats.length;
     while (index > 0 && seats[index - 1]!.ticket > seat.ticket) index -= 1;

@@ -89,12 +89,17 @@ export class LedShare implements FetchSource {
     return loaded.state.isIdle && !loaded.letters.isSending && loaded.records.count(recordState.acquired) === 0;
   }
 
+  /** A fetch names the partition. It may be full before it asks here. */
+  join(memberId: string, nowMs: number): void {
+    this.lastFetchMs = nowMs;
+    this.queue.join(memberId);
+  }
+
   offer(seat: Seat): void {
     if (this.outcome !== undefined) {
       seat.fail(this.outcome);
       return;
     }
-    this.lastFetchMs = this.host.clock.monotonicMs();
     this.queue.add(seat);
     this.work();
   }
@@ -177,10 +182,19 @@ export class LedShare implements FetchSource {
       // Clients take this error in a fetch for a fault of theirs, so the fetches wait.
       const isAway = outcome.errorCode === errorCode.COORDINATOR_NOT_AVAILABLE;
       if (isAway && this.queue.memberCount > 0) this.timer = clock.schedule(coordinatorRetryMs, () => this.load());
-      else if (outcome !== succeeded) this.end(isAway ? notLoaded : outcome);
+      else if (isAway) this.end(notLoaded);
+      else if (outcome !== succeeded) this.refused(outcome);
       else if (read.startOffset >= 0) this.begin(read, read.startOffset);
       else this.findStart((offset) => this.begin(read, offset));
     });
+  }
+
+  /** To be fenced is usual: another node leads, or the group's offsets were changed. */
+  private refused(outcome: ShareOutcome): void {
+    const fields = { group: this.key.groupId, partition: this.partition.name, reason: outcome.errorMessage };
+    const level = outcome.errorCode === errorCode.NOT_LEADER_OR_FOLLOWER ? 'debug' : 'warn';
+    this.host.logger[level](fields, 'the share coordinator has refused the state of a share partition');
+    this.end(outcome);
   }
 
   /** `share.auto.offset.reset` */
@@ -211,7 +225,7 @@ export class LedShare implements FetchSource {
     const state = new StoredState({
       ...{ client: host.states, clock, key, stateEpoch, records, written: resume },
       leaderEpoch: () => this.leaderEpoch,
-      refused: (outcome) => this.end(outcome),
+      refused: (outcome) => this.refused(outcome),
     });
     const dealer = new RecordDealer({ partition, records, queue, aheads, clock, settings, resume });
     const letters = new DeadLetterSender({ groupId: key.groupId, partition, records, host, settings, resume });

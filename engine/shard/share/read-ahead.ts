@@ -1,3 +1,4 @@
+import { Fifo } from '../../base/fifo.ts';
 import { joinedBytes } from '../../base/joined-bytes.ts';
 import { readProducerKey } from '../../log/producer-key.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
@@ -15,11 +16,34 @@ import type { Page } from './read-page.ts';
 
 /** What the share partitions of a shard keep of their logs, together. */
 const mostKeptBytes = 64 * 1024 * 1024;
+/** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
+const mostReadingBytes = 32 * 1024 * 1024;
 
 /** The read-aheads of a shard. When they hold too much, those that were filled longest ago are emptied. */
 export class ReadAheads {
   private readonly filled = new Map<ReadAhead, number>();
   private keptBytes = 0;
+  private readingBytes = 0;
+  private isResuming = false;
+  private readonly waiting = new Fifo<() => void>();
+
+  /** False: the read must not begin now, and `resume` is called when it may. */
+  beginRead(bytes: number, resume: () => void): boolean {
+    if (this.readingBytes >= mostReadingBytes) {
+      this.waiting.push(resume);
+      return false;
+    }
+    this.readingBytes += bytes;
+    return true;
+  }
+
+  endRead(bytes: number): void {
+    this.readingBytes -= bytes;
+    if (this.isResuming) return;
+    this.isResuming = true;
+    while (this.readingBytes < mostReadingBytes && this.waiting.length > 0) this.waiting.shift()!();
+    this.isResuming = false;
+  }
 
   /** The read-ahead now holds this many bytes. */
   note(ahead: ReadAhead, bytes: number): void {

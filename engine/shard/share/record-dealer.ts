@@ -4,7 +4,7 @@ import type { ShareSettings } from '../../share/settings.ts';
 import type { SharePartition } from '../../share/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';
 import { ReadAhead, type ReadAheads } from './read-ahead.ts';
-import { readPage } from './read-page.ts';
+import { type Page, readPage } from './read-page.ts';
 import type { Seat } from './waiting-fetch.ts';
 
 const leastReadBytes = 256 * 1024;
@@ -96,23 +96,29 @@ export class RecordDealer {
 
   private read(seat: Seat, needed: number, bound: number): void {
     const { ahead } = this;
-    const { partition, settings, queue } = this.options;
+    const { partition, settings, aheads } = this.options;
     const from = ahead.has(needed) ? ahead.upTo : needed;
     const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(seat.fetch)), seat.fetch.leftBytes);
     const { readsCommitted } = this;
     const reader = readsCommitted ? 'membersOfCommitted' : 'members';
+    const maxBytes = Math.max(leastReadBytes, guessBytes);
     let hasReturned = false;
     this.isReading = true;
-    readPage(partition, { from, bound, maxBytes: Math.max(leastReadBytes, guessBytes), reader }, (page) => {
-      if (this.isClosed) return;
-      if (typeof page === 'number') {
-        for (const each of [...queue.seats]) each.fail({ errorCode: page, errorMessage: null });
-      } else if (page.upTo === from) this.emptyRead = { from, bound };
-      else if (readsCommitted === settings().readsCommitted) ahead.add(page, needed);
+    if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;
+    readPage(partition, { from, bound, maxBytes, reader }, (page) => {
+      if (!this.isClosed && readsCommitted === settings().readsCommitted) this.take(page, needed, bound);
       if (hasReturned) this.readEnded();
       else this.isReading = false;
+      aheads.endRead(maxBytes);
     });
     hasReturned = true;
+  }
+
+  private take(page: Page | number, needed: number, bound: number): void {
+    if (typeof page === 'number') {
+      for (const seat of [...this.options.queue.seats]) seat.fail({ errorCode: page, errorMessage: null });
+    } else if (page.upTo === page.from) this.emptyRead = { from: page.from, bound };
+    else this.ahead.add(page, needed);
   }
 
   private readEnded(): void {

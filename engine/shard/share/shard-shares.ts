@@ -166,10 +166,14 @@ export class ShardShares {
       answer(deliveries);
     });
     this.fetches.set(fetchId, fetch);
+    const nowMs = this.clock.monotonicMs();
     items.forEach((item, index) => {
       const share = this.open(groupId, item);
       if (typeof share === 'number') fetch.add(refusedDelivery(index, share));
-      else fetch.seats.push(new Seat(fetch, share, index));
+      else {
+        share.join(memberId, nowMs);
+        fetch.seats.push(new Seat(fetch, share, index));
+      }
     });
     fetch.begin();
     return () => fetch.finish();

@@ -12,6 +12,8 @@ export interface Mutation {
   readonly withGroups?: boolean;
   /** Uses seeds with transactions. */
   readonly withTransactions?: boolean;
+  /** Uses seeds with a share group. */
+  readonly withShares?: boolean;
   /** Uses seeds with delayed records. */
   readonly withDelays?: boolean;
 }
@@ -399,5 +401,37 @@ export const mutations: readonly Mutation[] = [
     to: 'index.takeDue(nowMs + 5,',
     seeds: 100,
     withDelays: true,
+  },
+  {
+    name: 'an acknowledgement is answered before it is stored',
+    file: 'engine/shard/share/led-share.ts',
+    from: 'if (outcome === succeeded) loaded!.state.store(done);',
+    to: 'if (outcome === succeeded) done(outcome);',
+    seeds: 200,
+    withShares: true,
+  },
+  {
+    name: 'a dead letter is given up when its topic is away',
+    file: 'engine/shard/share/dead-letter-sender.ts',
+    from: 'if (problem !== null) {',
+    to: "if (problem === '') {",
+    seeds: 50,
+    withShares: true,
+  },
+  {
+    name: 'a member that leaves releases the records of all members',
+    file: 'engine/share/share-partition.ts',
+    from: 'if (isLockedBy(span, memberId)) this.release(span, nowMs);',
+    to: 'if (span.state === recordState.acquired) this.release(span, nowMs);',
+    seeds: 100,
+    withShares: true,
+  },
+  {
+    name: 'a new leader forgets the stored states of records',
+    file: 'engine/shard/share/led-share.ts',
+    from: 'records.restore(stateBatches,',
+    to: 'records.restore([],',
+    seeds: 50,
+    withShares: true,
   },
 ];

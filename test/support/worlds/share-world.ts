@@ -51,8 +51,11 @@ export class ShareWorld {
   private stateEpoch = 0;
   private topicCount = 0;
 
-  private constructor(shards: number, partitions: number) {
-    this.group = new ShardGroup(shards, [{ ...queue, partitions }, stateTopic]);
+  private constructor(shards: number, partitions: number, topicConfigs: Configs) {
+    this.group = new ShardGroup(shards, [
+      { ...queue, partitions, configs: new Map(Object.entries(topicConfigs)) },
+      stateTopic,
+    ]);
     this.columns = new SharedMetadata(this.group.metadata.describe());
     this.partitions = Array.from({ length: partitions }, (_, index) => index);
     this.call = this.callOver(this.group.connect(0));
@@ -63,9 +66,10 @@ export class ShareWorld {
     shards = 1,
     partitions = 1,
     configs = {} as Configs,
+    topicConfigs = {} as Configs,
     startOffset = 0,
   } = {}): Promise<ShareWorld> {
-    const world = new ShareWorld(shards, partitions);
+    const world = new ShareWorld(shards, partitions, topicConfigs);
     const cluster = {
       clusterId: 'test',
       brokers: [],
@@ -164,7 +168,7 @@ export class ShareWorld {
     this.takeAnswers();
   }
 
-  private apply(changes: Partial<ShardDelta>): Promise<void> {
+  apply(changes: Partial<ShardDelta>): Promise<void> {
     for (const shard of this.group.shards) shard.apply({ ...unchanged, ...changes });
     return this.group.settle();
   }

@@ -65,6 +65,13 @@ test('batches stay whole unless the limit is strict, and form lots of the batch 
   assert.equal(queue.take({ maxRecords: 1 }), '22-24x1');
 });
 
+test('a batch of very many records is handed out in parts', () => {
+  const queue = new Queue('0-999999');
+  assert.equal(queue.take(), '0-39999x1');
+  queue.settle('a', [0, 39_999, accept]);
+  assert.equal(queue.take(), '40000-79999x1');
+});
+
 test('gaps between batches are handed out with them, and hidden batches are archived', () => {
   const queue = new Queue('0-1 5-6 7-9! 10-10');
   assert.equal(queue.take(), '0-6x1 10-10x1');

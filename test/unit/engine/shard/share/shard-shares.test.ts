@@ -1,11 +1,15 @@
 /** ShareFetch and ShareAcknowledge on whole shards in memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { entityOf } from '#engine/metadata/client-quotas.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ShareFetchResponse } from '#engine/protocol/generated/share-fetch-response.js';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { shareStateTopic } from '#engine/protocol/share-state.ts';
+import { utf8 } from '#engine/protocol/utf8-bytes.ts';
+import { checksum } from '#native/checksum.ts';
 import { recordsIn } from '../../../../support/clients/messages.ts';
 import { rangesOf } from '../../../../support/clients/share-member.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
@@ -277,4 +281,44 @@ test('records below the start of the log are not delivered again', async () => {
   await world.call(apiKey.DeleteRecords, 2, { topics, timeoutMs: 1000 });
   assert.equal(await member.take({}, [0, 1, accept], [2, 3, release]), '6-9x1');
   assert.equal((await world.stored()).startOffset, 6);
+});
+
+test('a delayed record is handed out when it is due, and its first offset wakes no member', async () => {
+  const world = await ShareWorld.start({ topicConfigs: { 'millrace.delayed.delivery': 'true' } });
+  const headers = [{ key: utf8('millrace.deliver-after'), value: utf8('5000') }];
+  await world.produce(
+    new BatchBuilder().append(world.group.clock.wallMs(), null, utf8('late'), headers).build(checksum),
+  );
+  const member = world.member('a');
+  const early = member.take(waiting);
+  await world.pass(4_000);
+  assert.equal(await early, '');
+  await world.produce(1);
+  assert.equal(await member.take(), '1-1x1');
+  const due = member.fetch({ maxWaitMs: 5_000 }, { 0: [[1, 1, accept]] });
+  await world.pass(1_000);
+  const data = (await due).responses[0]!.partitions[0]!;
+  assert.deepEqual([rangesOf(data), String(recordsIn(data.records!)[0]!.value)], ['2-2x1', 'late']);
+  assert.equal((await world.stored()).startOffset, 2);
+});
+
+test('a member beyond its quota gets a smaller answer, and is told to wait', async () => {
+  const world = await ShareWorld.start();
+  const entity = entityOf([{ entityType: 'client-id', entityName: null }]);
+  await world.apply({ quotas: { all: true, set: [{ entity, key: 'consumer_byte_rate', value: 1000 }], removed: [] } });
+  const timestampMs = world.group.clock.wallMs();
+  for (let batch = 0; batch < 2; batch++) await world.produce(testBatch({ valueBytes: 50_000, timestampMs }));
+  const { responses, throttleTimeMs } = await world.member('a').fetch(waiting);
+  assert.equal(rangesOf(responses[0]!.partitions[0]), '0-0x1');
+  assert.ok(throttleTimeMs > 10_000, String(throttleTimeMs));
+});
+
+test('a forgotten partition is not fetched any more, and its locks end with the session', async () => {
+  const world = await ShareWorld.start();
+  const member = world.member('a');
+  await world.produce(2);
+  await member.take({ ...waiting, ...strict(1) });
+  assert.equal(await member.take({ forgottenTopicsData: [{ topicId: queue.id, partitions: [0] }] }), '');
+  await member.close();
+  assert.equal(await world.member('b').take(waiting), '0-0x2 1-1x1');
 });

@@ -1,0 +1,66 @@
+/** What ShareFetch and ShareAcknowledge ask the owners of partitions, and what they refuse before that. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { acknowledgeType, type ShareQuestion, succeeded } from '#engine/protocol/share-calls.ts';
+import { progressQuestion } from '#engine/protocol/share-progress.ts';
+import type { Authorizer } from '#engine/security/authorizer.ts';
+import { type Call, ShareMember } from '../../../../support/clients/share-member.ts';
+import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
+
+const accepted = { 0: [[0, 0, acknowledgeType.accept]] } as const;
+const describing = { unknownTaggedFields: progressQuestion };
+
+/** `allowed` has entries such as `Read Group`. */
+function setUp(allowed: readonly string[], shareVersion = 2): { member: ShareMember; steps: string[] } {
+  const allows = (operation: string, resource: string): boolean => allowed.includes(`${operation} ${resource}`);
+  const authorizer = { accessOf: () => ({ isFree: false, allows }) } as unknown as Authorizer;
+  const broker = new FakeBroker({ features: { 'share.version': shareVersion }, authorizer });
+  broker.addTopic('jobs');
+  const { topics, shares } = broker.services;
+  const steps: string[] = [];
+  const answers: Partial<Record<ShareQuestion['step'], unknown>> = { opened: 0, fetch: [], progress: [null] };
+  shares.ask = (_owner, { step }, answered) => {
+    if (step !== 'opened') steps.push(step);
+    answered(answers[step] ?? [succeeded]);
+  };
+  const topicId = topics.idOf(topics.findByNameString('jobs'));
+  return { member: new ShareMember(broker.call.bind(broker) as Call, 'workers', 'a', topicId), steps };
+}
+
+test('without Read on the group, or with share groups off, both requests are refused as a whole', async () => {
+  const cases = [
+    [setUp(['Read Topic', 'Describe Group']), errorCode.GROUP_AUTHORIZATION_FAILED],
+    [setUp(['Read Topic', 'Read Group'], 0), errorCode.UNSUPPORTED_VERSION],
+  ] as const;
+  for (const [{ member, steps }, code] of cases) {
+    const answers = [await member.fetch(), await member.acknowledge(accepted)];
+    assert.deepEqual([answers.map((answer) => answer.errorCode), steps], [[code, code], []]);
+  }
+});
+
+test('Read on the topic is checked for each request, also for partitions that the session already has', async () => {
+  const allowed = ['Read Group', 'Read Topic'];
+  const { member, steps } = setUp(allowed);
+  assert.equal(await member.take(), '');
+  assert.equal(await member.settle(...accepted[0]), 'NONE');
+  allowed.pop();
+  assert.equal(await member.take(), 'TOPIC_AUTHORIZATION_FAILED');
+  assert.equal(await member.settle(...accepted[0]), 'TOPIC_AUTHORIZATION_FAILED');
+  const { responses } = await member.fetch({}, accepted);
+  assert.equal(responses[0]!.partitions[0]!.acknowledgeErrorCode, errorCode.TOPIC_AUTHORIZATION_FAILED);
+  assert.deepEqual(steps, ['fetch', 'acknowledge']);
+});
+
+test('the question for progress needs Describe on group and topic, and acknowledges nothing', async () => {
+  const allowed: string[] = [];
+  const { member, steps } = setUp(allowed);
+  const codes: number[] = [];
+  for (const next of ['Describe Group', 'Describe Topic', '']) {
+    const { errorCode: code, responses } = await member.acknowledge(accepted, describing);
+    codes.push(code || responses[0]!.partitions[0]!.errorCode);
+    allowed.push(next);
+  }
+  assert.deepEqual(codes, [errorCode.GROUP_AUTHORIZATION_FAILED, errorCode.TOPIC_AUTHORIZATION_FAILED, 0]);
+  assert.deepEqual(steps, ['progress']);
+});

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { ReadAhead, ReadAheads } from '#engine/shard/share/read-ahead.ts';
+import type { Page } from '#engine/shard/share/read-page.ts';
+import { recordsIn } from '../../../../support/clients/messages.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+
+const mib = 1024 * 1024;
+
+/** With batches of two records at these offsets. */
+function pageOf(from: number, upTo: number, bases: readonly number[]): Page {
+  const bytes = joinedBytes(bases.map((baseOffset) => testBatch({ baseOffset, count: 2 })));
+  return { from, upTo, bytes, aborted: [], hidesControl: false };
+}
+
+test('pages of a compacted log are joined, and an answer gets only the batches that have its records', () => {
+  const ahead = new ReadAhead(new ReadAheads());
+  ahead.add(pageOf(0, 12, [2, 4, 10]), 0);
+  ahead.add(pageOf(12, 32, [20, 30]), 5);
+  assert.deepEqual([ahead.has(4), ahead.has(5), ahead.batches.firstVisible(6)], [false, true, 10]);
+  const offsetsFor = (...ranges: readonly (readonly [number, number])[]): number[] => {
+    const acquired = ranges.map(([firstOffset, lastOffset]) => ({ firstOffset, lastOffset, deliveryCount: 1 }));
+    return recordsIn(ahead.bytesOf(acquired)).map(({ offset }) => offset);
+  };
+  assert.deepEqual(offsetsFor([5, 15]), [4, 5, 10, 11]);
+  assert.deepEqual(offsetsFor([5, 5], [7, 8], [20, 20], [21, 21]), [4, 5, 20, 21]);
+  ahead.add(pageOf(32, 50, []), 32);
+  assert.deepEqual([ahead.has(49), ahead.batches.firstVisible(32)], [true, Number.POSITIVE_INFINITY]);
+});
+
+test('a shard keeps 64 MB of pages, and drops the oldest first', () => {
+  const all = new ReadAheads();
+  const page = pageOf(0, 2, [0]);
+  const large = new Uint8Array(8 * mib);
+  large.set(page.bytes);
+  const aheads = Array.from({ length: 10 }, () => new ReadAhead(all));
+  for (const ahead of aheads) ahead.add({ ...page, bytes: large.subarray(0, page.bytes.length) }, 0);
+  assert.equal(
+    aheads.findIndex((ahead) => ahead.has(0)),
+    2,
+  );
+});
+
+test('reads beyond 32 MB wait, and begin in their order', () => {
+  const all = new ReadAheads();
+  const begun: number[] = [];
+  const begin = (number: number): void => void (all.beginRead(8 * mib, () => begin(number)) && begun.push(number));
+  for (let number = 0; number < 7; number++) begin(number);
+  assert.deepEqual(begun, [0, 1, 2, 3]);
+  all.endRead(8 * mib);
+  assert.deepEqual(begun, [0, 1, 2, 3, 4]);
+});

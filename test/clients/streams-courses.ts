@@ -147,6 +147,12 @@ export async function refusals(twins: Twins): Promise<void> {
     { ...later, ...none, activeTasks: [{ subtopologyId: '1', partitions: [2] }] },
   ];
   for (const request of requests) await twins.beat(request);
+  for (const [name, value] of Object.entries({ 'assignor.name': 'other', 'rack.aware.assignment.tags': 'a, a' })) {
+    const configs = [{ name: `streams.${name}`, configOperation: 0, value }];
+    await twins.same(apiKey.IncrementalAlterConfigs, 1, {
+      resources: [{ resourceType: 32, resourceName: 'refusals', configs }],
+    });
+  }
   for (const groupId of ['refusals', 'refused', '']) await twins.describe(groupId);
   await twins.same(apiKey.DescribeGroups, 6, { groups: ['refusals'] });
   await twins.same(apiKey.ConsumerGroupDescribe, 1, { groupIds: ['refusals'] });

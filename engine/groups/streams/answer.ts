@@ -27,6 +27,9 @@ interface Outcome {
 /** The version of StreamsGroupHeartbeat whose clients know descriptions, and the status for missing tags. */
 const descriptionsAndTagsSince = 1;
 
+/** A sentence with a member's id must fit the answers to all others. */
+const namedIdLength = 1000;
+
 /** The answer to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
 export function answerOf(
   context: GroupContext,
@@ -67,7 +70,7 @@ function* statusOf(served: ServedStreams, outcome: Outcome, isRecent: boolean): 
   if (delay !== null) yield { statusCode: statusCode.assignmentDelayed, statusDetail: delay };
   if (view.layout.kind === 'waiting') yield view.layout.status;
   if (served.shutdownBy !== null) {
-    const statusDetail = `Streams group member ${served.shutdownBy} encountered a fatal error and requested a shutdown for the entire application.`;
+    const statusDetail = `Streams group member ${served.shutdownBy.slice(0, namedIdLength)} encountered a fatal error and requested a shutdown for the entire application.`;
     yield { statusCode: statusCode.shutdownApplication, statusDetail };
   }
   const missing = settings.tags.filter((tag) => !member.tags.has(tag));

@@ -18,7 +18,7 @@ import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import { streamsLimits } from './limits.ts';
-import { blankFault, invalidRequest } from './request-checks.ts';
+import { blankFault, invalidRequest, lengthFault } from './request-checks.ts';
 import type { ServedStreams } from './served-streams.ts';
 
 /** Whether the member that is being answered should send a description. One member at a time is asked. */
@@ -38,8 +38,8 @@ export function readDescription(bytes: Uint8Array): TopologyDescription {
 export function updateDescription(context: GroupContext, { request }: StreamsDescriptionCall, waiter: Waiter) {
   const { groupId, memberId } = request;
   const answer = (reply: Partial<Refusal>): void => context.answer(waiter, 'streamsDescription', reply);
-  const blank = blankFault({ MemberId: memberId, GroupId: groupId });
-  if (blank !== null) return answer(invalidRequest(blank));
+  const fault = blankFault({ MemberId: memberId, GroupId: groupId }) ?? lengthFault(request);
+  if (fault !== null) return answer(invalidRequest(fault));
   const served = groupOfType<ServedStreams>(context, 'streams', groupId);
   if (served === undefined) return answer(missingGroup(context, 'streams', groupId));
   decide(context, served, {

@@ -21,7 +21,7 @@ import { stepForward } from './steps.ts';
 import { beginInitialDelay, updateTargets } from './targets.ts';
 import { isSameMap, noTasks } from './tasks.ts';
 import { TopicView } from './topic-view.ts';
-import { isSameTopology } from './topology.ts';
+import { isSameTopology, withoutUnknownFields } from './topology.ts';
 
 type Reply = StreamsReplies['streamsHeartbeat'];
 
@@ -34,7 +34,7 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
     return null;
   };
   const served =
-    heartbeatFault(call.request) ??
+    heartbeatFault(call.request, call.caller.clientId) ??
     (memberEpoch < 0
       ? (groupOfType<ServedStreams>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
       : serveGroup(context, 'streams', groupId, memberEpoch === 0, () => new ServedStreams(groupId, context.usage)));
@@ -90,7 +90,11 @@ function updateView(context: GroupContext, served: ServedStreams, call: StreamsH
   const { group } = served;
   const { topology } = call.request;
   if (topology !== null) {
-    const told = { epoch: topology.epoch, subtopologies: topology.subtopologies, description: null };
+    const told = {
+      epoch: topology.epoch,
+      subtopologies: withoutUnknownFields(topology.subtopologies),
+      description: null,
+    };
     if (group.topology === null) served.record('topology', told);
     else if (told.epoch >= group.topology.epoch && !isSameTopology(told, group.topology))
       return invalidRequest('Topology updates are not supported yet.');

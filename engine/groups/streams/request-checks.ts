@@ -1,5 +1,6 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../protocol/generated/streams-group-heartbeat-request.js';
+import { isWritable } from '../../protocol/utf8.ts';
 import { restartingEpoch } from '../consumer/member.ts';
 import { type Refusal, refusal } from '../consumer/refusal.ts';
 import type { Ready } from './layout.ts';
@@ -20,8 +21,20 @@ export function blankFault(fields: Readonly<Record<string, string | null>>): str
   return name === undefined ? null : `${name} can't be empty.`;
 }
 
+/** Text that is no UTF-8 grows when it is decoded, and may then fit neither a record nor an answer. */
+export function lengthFault(value: unknown): string | null {
+  const isTooLong = (part: unknown): boolean =>
+    typeof part === 'string'
+      ? !isWritable(part)
+      : typeof part === 'object' &&
+        part !== null &&
+        !(part instanceof Uint8Array) &&
+        Object.values(part).some(isTooLong);
+  return isTooLong(value) ? 'A text is too long.' : null;
+}
+
 /** Why a heartbeat is refused whatever the state of its group; null if it is not. */
-export function heartbeatFault(request: Request): Refusal | null {
+export function heartbeatFault(request: Request, clientId: string): Refusal | null {
   const { topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0))
     return invalidRequest('Regular expressions for source topics are not supported yet.');
@@ -29,6 +42,7 @@ export function heartbeatFault(request: Request): Refusal | null {
   const fault =
     blankFault({ MemberId, GroupId, InstanceId, RackId }) ??
     (request.memberEpoch === 0 ? joinFault(request) : laterFault(request)) ??
+    lengthFault([request, clientId]) ??
     offsetsFault(request.taskOffsets ?? []) ??
     offsetsFault(request.taskEndOffsets ?? []);
   if (fault !== null) return invalidRequest(fault);

@@ -42,6 +42,11 @@ const fields = [
   ...['key', 'value'],
 ];
 
+/** Tagged fields that a client adds are neither kept nor recorded. */
+export function withoutUnknownFields(subtopologies: readonly Subtopology[]): Subtopology[] {
+  return JSON.parse(JSON.stringify(subtopologies, fields));
+}
+
 const textOf = ({ subtopologies }: Topology): string => JSON.stringify(inOrder(subtopologies), fields);
 
 export function topologyBytes(topology: Topology): number {

@@ -91,9 +91,10 @@ export class Stage {
     if (this.tasks.size > 0 && this.warmupReplicas !== facts.settings.warmupReplicas)
       return 'its number of warm-up tasks has changed';
     for (const [task, role] of this.tasks.get(member.id) ?? []) {
-      if (role !== 'warmup') continue;
+      const progress = this.progress.get(task);
+      if (role !== 'warmup' || progress === undefined) continue;
       if (this.isWarm(member, task, facts)) return `task ${task} has warmed up`;
-      const [progress, lag] = [this.progress.get(task)!, this.lagOf(member, task)];
+      const lag = this.lagOf(member, task);
       if (lag !== null && (progress.leastLag === null || lag < progress.leastLag)) {
         progress.leastLag = lag;
         progress.atMs = facts.nowMs;

@@ -138,7 +138,20 @@ export function validateGroupConfigs(configs: ReadonlyMap<string, string>, broke
       return `${group}.session.timeout.ms must be greater than ${group}.heartbeat.interval.ms`;
     }
   }
-  return null;
+  return streamsNamesError(configs);
+}
+
+function streamsNamesError(configs: ReadonlyMap<string, string>): string | null {
+  const tags =
+    configs
+      .get('streams.rack.aware.assignment.tags')
+      ?.split(',')
+      .map((tag) => tag.trim()) ?? [];
+  if (new Set(tags).size < tags.length)
+    return 'streams.rack.aware.assignment.tags must not contain duplicate tag keys.';
+  const assignor = configs.get('streams.assignor.name')?.trim() ?? 'sticky';
+  if (assignor === 'sticky') return null;
+  return `streams.assignor.name '${assignor}' is not a registered task assignor. Registered assignors are: [sticky].`;
 }
 
 const matchable = [

@@ -151,3 +151,26 @@ test('a group without members expires with its offsets', () => {
   world.restart();
   assert.equal(world.describe().errorCode, errorCode.GROUP_ID_NOT_FOUND);
 });
+
+test('a text that grew too long when it was decoded is refused before it reaches a record', () => {
+  const world = new StreamsWorld();
+  const grown = '\ufffd'.repeat(20_000);
+  const call = world.heartbeatOf(world.thread('a').heartbeat());
+  const tags = [{ key: 'k', value: grown, unknownTaggedFields: [] }];
+  for (const change of [{ processId: grown }, { groupId: grown }, { clientTags: tags }]) {
+    const { response } = world.call({ ...call, request: { ...call.request, ...change } });
+    assert.deepEqual([response.errorCode, response.errorMessage], [errorCode.INVALID_REQUEST, 'A text is too long.']);
+  }
+});
+
+test('a heartbeat that waits behind a write keeps its member, even if the session ends meanwhile', () => {
+  const world = new StreamsWorld();
+  const a = world.thread('a');
+  world.rounds(a);
+  world.pass(44_000);
+  world.isHolding = true;
+  for (const thread of [world.thread('b'), a]) world.send(world.heartbeatOf(thread.heartbeat()), () => {});
+  world.pass(1000);
+  while (world.held.length > 0) world.release();
+  assert.equal(world.describe().members?.length, 2);
+});

@@ -7,7 +7,7 @@ import {
   compressionCodec,
 } from '../base/codec.ts';
 import type { Random } from '../base/random.ts';
-import type { ClientPush } from '../protocol/client-push.ts';
+import { type ClientPush, longestPushedText } from '../protocol/client-push.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { GetTelemetrySubscriptionsResponse } from '../protocol/generated/get-telemetry-subscriptions-response.js';
 import type { PushTelemetryRequest } from '../protocol/generated/push-telemetry-request.js';
@@ -117,7 +117,11 @@ export class ClientTelemetry {
     const costBytes = Math.max(leastCostBytes, metrics?.length ?? mostBytes);
     this.paidUntilMs = Math.max(this.paidUntilMs, nowMs) + (1000 * costBytes) / bytesPerSecond;
     if (metrics === null) return errorCode.INVALID_RECORD;
-    const { user, clientId } = context.quotaClient;
+    const { quotaClient } = context;
+    const [user, clientId] = [
+      quotaClient.user.slice(0, longestPushedText),
+      quotaClient.clientId.slice(0, longestPushedText),
+    ];
     pushed({ instanceId: id, clientId, user, intervalMs, isLast: request.terminating, metrics });
     return errorCode.NONE;
   }

@@ -1,4 +1,4 @@
-import type { PartitionRow } from '../base/brands.ts';
+import type { PartitionRow, TopicId } from '../base/brands.ts';
 import { produceEntry, produceEntryWords } from '../base/produce-entry.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
@@ -56,6 +56,20 @@ export class TrafficCounts {
     const client = this.countRequest(request);
     for (const target of targets) {
       if (target?.records !== undefined) this.countBytes(client, target, 'bytesOut', target.records.lengthBytes);
+    }
+  }
+
+  countShareFetch(
+    request: Request,
+    delivered: ReadonlyMap<{ readonly topicId: TopicId; readonly partition: number }, { readonly records: Uint8Array }>,
+    topics: TopicDirectory,
+  ): void {
+    const client = this.countRequest(request);
+    for (const [{ topicId, partition }, { records }] of delivered) {
+      const topicRow = records.length === 0 ? -1 : topics.findByIdUuid(topicId);
+      if (topicRow < 0) continue;
+      const place = { row: topics.partitionRow(topicRow, partition), topicGeneration: topics.generationOf(topicRow) };
+      this.countBytes(client, place, 'bytesOut', records.length);
     }
   }
 

@@ -15,9 +15,10 @@ export interface PushedPoint {
 export const clientMetricLimits = {
   /** Further points of a push are left out. */
   points: 2000,
-  /** Further attributes of a point are left out, and longer texts are cut. */
+  /** Further attributes of a point are left out. */
   attributes: 16,
-  textLength: 200,
+  /** A series whose name and labels are longer together is left out. */
+  seriesLength: 1200,
   /** A client's metrics stay for three of its intervals, and at least this long. */
   keptMs: 60_000,
 } as const;
@@ -62,18 +63,20 @@ export class ClientMetrics {
     }
     if (nowMs - this.expiredAtMs >= 1000) this.expire(nowMs);
     // With the user in the key, a client cannot replace the metrics of another user's client.
-    const key = `${push.instanceId} ${cut(push.user)}`;
+    const key = `${push.instanceId} ${push.user}`;
     const before = this.clients.get(key)?.series;
     this.forget(key);
     const room = Math.min(clientMetricLimits.points, this.mostSeries - this.seriesCount);
     const series = new Map<string, Series>();
+    let isPartial = points.length > room;
     for (const point of points.slice(0, room)) {
       const next = seriesOf(point, push);
       const id = JSON.stringify([next.name, next.labels]);
       const earlier = point.isDelta ? (before?.get(id)?.value ?? 0) : 0;
-      series.set(id, { ...next, value: earlier + next.value });
+      if (id.length > clientMetricLimits.seriesLength) isPartial = true;
+      else series.set(id, { ...next, value: earlier + next.value });
     }
-    this.pushes[points.length > room ? 'partial' : 'accepted'] += 1;
+    this.pushes[isPartial ? 'partial' : 'accepted'] += 1;
     if (series.size === 0) return;
     const keptMs = Math.max(clientMetricLimits.keptMs, push.isLast ? 0 : 3 * push.intervalMs);
     this.clients.set(key, { series, goneAtMs: nowMs + keptMs });
@@ -111,13 +114,13 @@ function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, pu
   const plain = plainName(given);
   const prefixed = plain.startsWith('org_apache_kafka_') ? plain : `client_${plain}`;
   const labels = new Map([
-    ['client_id', cut(push.clientId)],
+    ['client_id', push.clientId],
     ['client_instance_id', push.instanceId],
-    ['user', cut(push.user)],
+    ['user', push.user],
   ]);
   for (const [key, text] of attributes.slice(0, clientMetricLimits.attributes)) {
     const label = plainName(key).replace(/^[\d_]+/, '');
-    if (label !== '' && text !== '' && !labels.has(label) && !reservedLabels.has(label)) labels.set(label, cut(text));
+    if (label !== '' && text !== '' && !labels.has(label) && !reservedLabels.has(label)) labels.set(label, text);
   }
   return {
     name: isCounter && !prefixed.endsWith('_total') ? `${prefixed}_total` : prefixed,
@@ -127,5 +130,4 @@ function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, pu
   };
 }
 
-const plainName = (text: string): string => cut(text).replace(/\W/g, '_');
-const cut = (text: string): string => text.slice(0, clientMetricLimits.textLength).toWellFormed();
+const plainName = (text: string): string => text.replace(/\W/g, '_');

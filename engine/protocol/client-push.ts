@@ -9,3 +9,6 @@ export interface ClientPush {
   /** OpenTelemetry's MetricsData in Protobuf, inflated. */
   readonly metrics: Uint8Array;
 }
+
+/** Longer names and labels of a push are cut. */
+export const longestPushedText = 200;

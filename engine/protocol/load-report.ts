@@ -17,7 +17,7 @@ export interface ClientTraffic extends Traffic {
   readonly user: string;
   readonly clientId: string;
   readonly host: string;
-  /** Produce and Fetch requests. */
+  /** Produce, Fetch and ShareFetch requests. */
   readonly requests: number;
 }
 

@@ -1,6 +1,7 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { clientMetricLimits, type PushedPoint } from '../../engine/metrics/client-metrics.ts';
 import type { Label } from '../../engine/metrics/exposition.ts';
+import { longestPushedText } from '../../engine/protocol/client-push.ts';
 import { field, temporality } from './fields.ts';
 
 class Unreadable extends Error {}
@@ -57,10 +58,9 @@ function attributesOf(message: Uint8Array, number: number): Label[] {
   return [...partsOf(message, number).take(clientMetricLimits.attributes).map(labelOf)];
 }
 
-/** Only the beginning of a long text is decoded, so that no label keeps the whole text in memory. */
 function textOf(message: Uint8Array, number: number): string | undefined {
   const [bytes] = partsOf(message, number);
-  return bytes && decoder.decode(bytes.subarray(0, 4 * clientMetricLimits.textLength));
+  return bytes && decoder.decode(bytes.subarray(0, longestPushedText));
 }
 
 function wholeNumberOf(message: Uint8Array, number: number): number | undefined {

@@ -221,6 +221,7 @@ function answer(call: Call, session: ShareSession, acknowledged: Map<string, Ack
     count(services, about, delivery);
   }
   for (const about of acknowledged.values()) add(about, nothing, about.outcome);
+  services.watch?.traffic?.countShareFetch(context, gathered, services.topics);
   const throttleTimeMs = throttle(services.quotas, context, 'consumer_byte_rate', bytes);
   respond(made.response(services.shares.lockMsOf(session.groupId), throttleTimeMs));
 }

@@ -27,6 +27,9 @@ export const leaderWaitMs = 5000;
 /** A report is given again for this long, so that many watchers cost no more than one. */
 export const reportLifeMs = 1000;
 
+/** Each sample repeats the id of its group, so groups with longer ids are left out. */
+export const longestGroupId = 500;
+
 interface Gathered {
   readonly groups: readonly GroupPositions[];
   readonly byLeader: ReadonlyMap<NodeId, readonly GroupPosition[]>;
@@ -56,7 +59,7 @@ export class LagFinder {
     let room = this.options.mostPositions;
     let leftOut = 0;
     for (const { count, positions, ...group } of this.options.groups()) {
-      if (Math.max(1, count) > room) leftOut += count;
+      if (Math.max(1, count) > room || group.group.length > longestGroupId) leftOut += count;
       else {
         room -= Math.max(1, count);
         const partitions = positions();

@@ -43,8 +43,9 @@ export type WatchQuestion =
   | { readonly kind: 'watch'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
 
 /** Traffic is counted by partition and client until this long after the last question about it. */
-export const countingMs = 15 * 60_000;
-/** For all shards together: what the thread that serves metrics can read with ease. */
+const countingMs = 15 * 60_000;
+/** For all shards together: what the thread that serves metrics can hold, and read with ease. */
+const positionsOfNode = 200_000;
 const pushedBytesPerSecond = 4 * 1024 * 1024;
 
 interface Counting {
@@ -150,7 +151,10 @@ export class ShardWatch implements Watch {
     return new LagFinder({
       clock: environment.clock,
       slices,
-      mostPositions: this.shard.config.number('millrace.metrics.lag.offsets.max'),
+      mostPositions: Math.min(
+        this.shard.config.number('millrace.metrics.lag.offsets.max'),
+        positionsOfNode / start.shards,
+      ),
       groups: () => watchedGroups(this.shard.groups, this.shard.shareState, topics),
       leaderOf: ({ topic, partition }) => {
         const topicRow = topics.findByNameString(topic);

@@ -9,9 +9,9 @@ import { alerts } from '../../../cli/dashboards/alerts.ts';
 import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
 import { NodeClient } from '../../support/clients/calls.ts';
-import { EmbeddedNode } from '../../support/nodes/embedded-node.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { type Scrape, scrape } from '../../support/nodes/read-metrics.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
@@ -26,6 +26,9 @@ import {
   smallDirectory,
 } from './cluster.ts';
 import { type Expectation, type Phase, phaseMinutes, promtool, replay } from './replay.ts';
+
+/** That takes a node which runs from the sources. */
+const killsShard = byLength(false, true);
 
 async function written(t: TestContext): Promise<{ rules: string; queries: string[] }> {
   const out = join(tempDirFor(t), 'new/monitoring');
@@ -173,11 +176,13 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
   await two.start();
   add(await phase(onAll(isCaughtUp)), [], true);
 
-  const [before, after] = await shardDies(t);
-  const well = phases.at(-1)!;
-  add({ ...well, 4: before }, [], true);
-  add({ ...well, 4: after }, ['ShardDied']);
-  add({ ...well, 4: after }, [], true);
+  if (killsShard) {
+    const [before, after] = await shardDies(t);
+    const well = phases.at(-1)!;
+    add({ ...well, 4: before }, [], true);
+    add({ ...well, 4: after }, ['ShardDied']);
+    add({ ...well, 4: after }, [], true);
+  }
 
   const values = { $job: 'millrace', $instance: '.*', $__rate_interval: '5m' };
   for (const query of queries) {
@@ -186,13 +191,17 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
   }
   await replay(rules, phases, expected, [...queries, readFileSync(rules, 'utf8')].join());
   const untried = alerts.map(({ name }) => name).filter((name) => !fired.has(name));
-  assert.deepEqual(untried, ballast === null ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryOffline'] : []);
+  assert.deepEqual(untried, [
+    ...(ballast === null ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryOffline'] : []),
+    ...(killsShard ? [] : ['MillraceShardDied']),
+  ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');
 });
 
 /** The pages of a node before and after the death of its shard. Only a node in this process can be made to fail so. */
 async function shardDies(t: TestContext): Promise<[Scrape, Scrape]> {
   const properties = { 'millrace.metrics.listener': 'http://127.0.0.1:0', 'num.io.threads': '1' };
+  const { EmbeddedNode } = await import('../../support/nodes/embedded-node.ts');
   const node = await EmbeddedNode.start(t, { properties });
   const port = await eventually(() => node.node.observer.port);
   const pageWith = (deaths: number) =>

@@ -5,6 +5,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { numbersField, readNumbersField, unreadTime } from '#engine/protocol/unread-times.ts';
 import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
+import { loadRates, readLoad } from '../../../client/load.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { clusterId } from '../../support/nodes/cluster.ts';
 import { eventually } from '../../support/nodes/until.ts';
@@ -125,22 +126,13 @@ test('the lag of a share group is what DescribeShareGroupOffsets tells, with the
     return lags[0] === 8 && lags[1] === 14 && lags;
   });
   assert.ok(older >= 8 && newer >= 6 && newer <= (Date.now() - timeOf(4)) / 60_000);
-  // A share partition's leader writes this when a consumer has accepted three records after an open one.
-  const { id: topicId } = await client.admin.topic(topic);
-  const key = { keyType: 2, coordinatorKeys: [`${sharegroup}:${topicId}:0`] };
-  const node = (await client.call(apiKey.FindCoordinator, key)).coordinators[0].nodeId;
-  const first = { groupId: sharegroup, topics: [{ topicId, partitions: [{ partition: 0, leaderEpoch: 0 }] }] };
-  const { stateEpoch } = (await client.call(apiKey.ReadShareGroupState, first, { node })).results[0].partitions[0];
-  const stateBatches = [{ firstOffset: 3n, lastOffset: 5n, deliveryState: 2, deliveryCount: 1 }];
-  const partitions = [
-    { partition: 0, stateEpoch, leaderEpoch: 0, startOffset: 2n, deliveryCompleteCount: 3, stateBatches },
-  ];
-  const written = await client.call(
-    apiKey.WriteShareGroupState,
-    { groupId: sharegroup, topics: [{ topicId, partitions }] },
-    { node },
-  );
-  assert.equal(written.results[0].partitions[0].errorCode, 0);
+  await using consumer = client.shareConsumer({ group: sharegroup, topics: [topic] });
+  const before = (await readLoad(client, 1))!;
+  const records = [];
+  while (records.length < 14) records.push(...(await consumer.read()));
+  for (const record of records) if (record.partition === 0 && [3, 4, 5].includes(record.offset)) record.accept();
+  await consumer.commit();
+  assert.ok(loadRates(before, (await readLoad(client, 1))!).bytesOut > 0);
   await eventually(async () => (await lagsOf())[0] === 5);
   assert.equal((await shareGroupOffsets(client, sharegroup)).find(({ partition }) => partition === 0)?.lag, 5);
 });

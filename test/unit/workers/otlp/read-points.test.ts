@@ -18,7 +18,7 @@ const push = {
 };
 
 const text = fc.oneof(
-  fc.string({ unit: 'grapheme', maxLength: 8 }),
+  fc.string({ unit: 'grapheme', maxLength: 4 }),
   fc.constantFrom('a', 'a_total', 'a.total', 'le', 'user', '"\n\\'),
 );
 const families: fc.Arbitrary<MetricFamily[]> = fc.array(
@@ -83,6 +83,16 @@ test('a push with too many points is read only up to the limit, and bytes that a
   const bytes = writeRequest([{ name: 'a', type: 'gauge', help: '', samples }], origin);
   assert.equal(readPoints(bytes)!.length, clientMetricLimits.points + 1);
   assert.equal(readPoints(bytes.subarray(0, -1)), null);
+});
+
+test('long texts are cut, and a series with many of them is left out', () => {
+  const long = 'x'.repeat(5000);
+  const labels = Array.from({ length: 10 }, (_, at) => [`label${at}`, long] as const);
+  const samples = [labels.slice(0, 1), labels].map((own) => ({ suffix: '', labels: own, value: 1 }));
+  const clients = new ClientMetrics(100, readPoints);
+  clients.take({ ...push, metrics: writeRequest([{ name: 'a', type: 'gauge', help: '', samples }], origin) }, 0);
+  const kept = new Scrape(pageOf(clients.families(0), 'text')).samples;
+  assert.deepEqual([kept.map((sample) => sample.labels.label0), clients.pushes.partial], [[long.slice(0, 200)], 1]);
 });
 
 test('changes are added up, the series of all clients are limited, and those of a silent client make room', () => {

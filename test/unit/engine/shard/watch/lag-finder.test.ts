@@ -5,12 +5,17 @@ import { type LagReport, lagAt } from '#engine/metrics/lag.ts';
 import { LagReports, oldestReportMs, shardWaitMs } from '#engine/metrics/lag-reports.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { positionsPerRequest, unreadTime } from '#engine/protocol/unread-times.ts';
-import { LagFinder, leaderWaitMs, reportLifeMs } from '#engine/shard/watch/lag-finder.ts';
+import { LagFinder, leaderWaitMs, longestGroupId, reportLifeMs } from '#engine/shard/watch/lag-finder.ts';
 import type { UnreadAnswer } from '#engine/shard/watch/local-unread.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 /** Groups with so many partitions each, all at offset 3. */
-function finderOf(sizes: readonly number[], mostPositions: number, leaderOf: (partition: number) => number) {
+function finderOf(
+  sizes: readonly number[],
+  mostPositions: number,
+  leaderOf: (partition: number) => number,
+  name = 'g',
+) {
   const clock = new SteppedClock();
   const asked: { leader: number; count: number; answer(each: UnreadAnswer): void }[] = [];
   const reports: LagReport[] = [];
@@ -21,7 +26,7 @@ function finderOf(sizes: readonly number[], mostPositions: number, leaderOf: (pa
     groups: () =>
       sizes.map((count, at) => {
         const positions = () => Array.from({ length: count }, (_, partition) => ({ topic: 't', partition, offset: 3 }));
-        return { group: `g${at}`, isShare: false, members: 1, count, positions };
+        return { group: `${name}${at}`, isShare: false, members: 1, count, positions };
       }),
     leaderOf: ({ partition }) => leaderOf(partition),
     ask: (leader, positions, answered) =>
@@ -72,6 +77,12 @@ test('a group that does not fit is left out as a whole, and a leader is asked in
   );
   assert.deepEqual([reports[0].groups.map(({ group }) => group), reports[0].leftOut], [['g0', 'g2'], 50]);
   assert.ok(reports[0].groups.every(({ partitions }) => partitions.every(({ records }) => records === 1)));
+});
+
+test('a group with a very long id is left out, and counted', () => {
+  const { reports, find } = finderOf([3], 10, () => 1, 'g'.repeat(longestGroupId));
+  find();
+  assert.deepEqual(reports, [{ groups: [], leftOut: 3 }]);
 });
 
 test('lag is never negative, markers have no age, and finished records of a share group do not count', () => {

@@ -5,13 +5,13 @@ import { PatternEffortError } from '../base/java-pattern/run.ts';
 export type SubscriptionConfigs = ReadonlyMap<string, string>;
 
 /** What one client is asked to push. */
-export interface Wanted {
+export interface WantedMetrics {
   /** Prefixes of names, sorted; `*` stands for all. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
 }
 
-interface Subscription extends Wanted {
+interface Subscription extends WantedMetrics {
   readonly match: ReadonlyMap<string, JavaPattern>;
 }
 
@@ -23,7 +23,7 @@ const parsed = new WeakMap<SubscriptionConfigs, Subscription>();
 export function wantedOf(
   subscriptions: Iterable<SubscriptionConfigs>,
   attributes: Readonly<Record<string, string | null>>,
-): Wanted {
+): WantedMetrics {
   const fits = ([name, pattern]: [string, JavaPattern]): boolean => matches(pattern, attributes[name] ?? null);
   const matching = [...subscriptions].map(subscriptionOf).filter(({ match }) => match.entries().every(fits));
   const metrics = new Set(matching.flatMap((each) => each.metrics));

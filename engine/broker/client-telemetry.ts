@@ -14,7 +14,7 @@ import type { PushTelemetryRequest } from '../protocol/generated/push-telemetry-
 import type { Init } from '../protocol/types.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { randomUuid, reservedUuid, uuidToBytes } from '../protocol/uuid.ts';
-import { type SubscriptionConfigs, type Wanted, wantedOf } from './client-subscriptions.ts';
+import { type SubscriptionConfigs, type WantedMetrics, wantedOf } from './client-subscriptions.ts';
 import type { Peer, Request } from './request.ts';
 
 export interface ClientTelemetryOptions {
@@ -30,7 +30,7 @@ export interface ClientTelemetryOptions {
   pushed(push: ClientPush): void;
 }
 
-interface Instance extends Wanted {
+interface Instance extends WantedMetrics {
   readonly id: string;
   readonly subscriptionId: number;
   askedAtMs: number;
@@ -156,7 +156,7 @@ export class ClientTelemetry {
     return instance;
   }
 
-  private subscriptionIdOf(id: string, { metrics, intervalMs }: Wanted): number {
+  private subscriptionIdOf(id: string, { metrics, intervalMs }: WantedMetrics): number {
     const view = new DataView(new ArrayBuffer(16));
     uuidToBytes(id, new Uint8Array(view.buffer), 0);
     const content = this.options.checksum.crc32c(utf8(`[${metrics.join(', ')}]${intervalMs}`));

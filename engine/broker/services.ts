@@ -27,7 +27,7 @@ import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
-import type { Watch } from './watch.ts';
+import type { WatchServices } from './watch.ts';
 
 /** What the handlers of a shard can use. */
 export interface BrokerServices {
@@ -46,7 +46,7 @@ export interface BrokerServices {
   readonly shares: ShareServices;
   readonly longAnswers: LongAnswers;
   readonly lostClients?: LostClients;
-  readonly watch?: Watch;
+  readonly watch?: WatchServices;
   cluster(): ClusterView;
   config(): EffectiveBrokerConfig;
   /** A topic's own configuration, without inherited values. */

@@ -4,7 +4,7 @@ import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
 
 /** What a shard does for those that watch the node. */
-export interface Watch {
+export interface WatchServices {
   /** Absent unless the load was asked for lately, so that requests are not counted in vain. */
   readonly traffic: TrafficCounts | undefined;
   /** Absent unless the node takes the metrics of clients. */

@@ -10,7 +10,7 @@ import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { ShareServices } from '../broker/share/share-services.ts';
 import type { MarkerQuestion, TransactionAnswer } from '../broker/transaction-questions.ts';
-import type { Watch } from '../broker/watch.ts';
+import type { WatchServices } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -49,7 +49,7 @@ export interface ServiceParts {
   readonly calls: BrokerCalls | undefined;
   readonly shareState: BrokerServices['shareState'];
   readonly credentials: CredentialTable;
-  readonly watch: Watch;
+  readonly watch: WatchServices;
   cluster(): ClusterView;
   /** The ids of the log directories, by index; undefined if one is not known. */
   directoryIds(): readonly (DirectoryId | undefined)[];

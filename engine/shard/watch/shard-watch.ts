@@ -3,7 +3,7 @@ import type { Timer } from '../../base/clock.ts';
 import type { Slices } from '../../base/slices.ts';
 import { ClientTelemetry } from '../../broker/client-telemetry.ts';
 import { TrafficCounts } from '../../broker/traffic-counts.ts';
-import type { Watch } from '../../broker/watch.ts';
+import type { WatchServices } from '../../broker/watch.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
@@ -55,7 +55,7 @@ interface Counting {
 }
 
 /** What a shard does for those that watch the node: lag of its groups, its load, and the metrics of clients. */
-export class ShardWatch implements Watch {
+export class ShardWatch implements WatchServices {
   traffic: TrafficCounts | undefined;
   readonly telemetry: ClientTelemetry | undefined;
   readonly lag: LagFinder;

@@ -21,11 +21,11 @@ export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment
     collectGroups(out, source);
     collectLag(out, source, source.lag(moment.sharedMs));
     collectCleaner(out, source);
+    collectShares(out, source);
   }
   collectNode(out, source, sums, moment);
   collectLogs(out, source, sums);
   collectShards(out, source, sums);
-  collectShares(out, source);
   collectProcess(out, facts);
   collectTelemetry(out, source);
   return [...out.families, ...(source.clients?.families(moment.sharedMs) ?? [])];

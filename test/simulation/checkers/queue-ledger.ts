@@ -71,9 +71,12 @@ export class QueueLedger {
   }
 
   /** The records below these ends that no member has accepted and that have no dead letter. */
-  missing(ends: readonly number[]): string[] {
-    const all = ends.flatMap((end, partition) => Array.from({ length: end }, (_, offset) => ({ partition, offset })));
-    return all.filter((record) => !this.known(record).isHandled).map(nameOf);
+  *missing(ends: readonly number[]): Generator<string> {
+    for (const [partition, end] of ends.entries()) {
+      for (let offset = 0; offset < end; offset++) {
+        if (this.partitions[partition]?.[offset]?.isHandled !== true) yield nameOf({ partition, offset });
+      }
+    }
   }
 
   private known({ partition, offset }: Pick<Lock, 'partition' | 'offset'>): Known {

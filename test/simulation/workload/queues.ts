@@ -96,11 +96,11 @@ export class Queues extends Records {
   }
 
   override get isRead(): boolean {
-    return super.isRead && this.ledger.missing(this.ends).length === 0;
+    return super.isRead && this.ledger.missing(this.ends).next().done === true;
   }
 
   override whatIsMissing(): string {
-    const lost = this.ledger.missing(this.ends).slice(0, 5);
+    const lost = this.ledger.missing(this.ends).take(5).toArray();
     return `${super.whatIsMissing()}; neither accepted nor a dead letter: ${lost.join(', ')}`;
   }
 

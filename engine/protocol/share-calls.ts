@@ -50,7 +50,7 @@ export interface FetchTerms {
   readonly waitMs: number;
 }
 
-/** Answered with a `Delivery` for each item that has records or an error. */
+/** Answered with a `ShareDelivery` for each item that has records or an error. */
 export interface ShareFetchQuestion extends OfMember<ShareItem> {
   readonly step: 'fetch';
   /** Unique in the node. */
@@ -58,7 +58,7 @@ export interface ShareFetchQuestion extends OfMember<ShareItem> {
   readonly terms: FetchTerms;
 }
 
-export interface Delivery extends ShareOutcome {
+export interface ShareDelivery extends ShareOutcome {
   /** The index of the item in the question. */
   readonly index: number;
   readonly records: Uint8Array;

@@ -16,7 +16,7 @@ const wrongState = (errorMessage: string): ShareOutcome => ({
 const notAcquired = wrongState('The offset cannot be acknowledged. The offset is not acquired.');
 
 /**
- * What a member's batches ask for, or why all of them are refused. Changes nothing. As in Apache Kafka, records below
+ * What a member's batches ask for, or why all of them are refused. StateChanges nothing. As in Apache Kafka, records below
  * the start offset count as acknowledged, whichever member finished them.
  */
 export function checkAcknowledgements(

@@ -14,7 +14,7 @@ import { pauseMs, type ShareSettings } from './settings.ts';
 import { isDone, mostOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
 /** What the share coordinator has yet to be told. */
-export interface Changes {
+export interface StateChanges {
   readonly startOffset: number;
   readonly deliveryCompleteCount: number;
   readonly stateBatches: readonly StateBatch[];
@@ -169,7 +169,7 @@ export class SharePartition {
   }
 
   /** The changes since the last call. Call `stored` or `notStored` before the next one. */
-  takeChanges(): Changes {
+  takeChanges(): StateChanges {
     const { spans } = this;
     spans.joinDone();
     const stateBatches: StateBatch[] = [];

@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
 import type { PartitionData, ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
-import { type Delivery, type FetchTerms, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import { type FetchTerms, type ShareDelivery, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
 import type { Request } from '../request.ts';
@@ -20,11 +20,11 @@ import {
   ShareAnswer,
 } from '../share/share-request.ts';
 import {
+  MemberSession,
+  type PartitionById,
   partitionKey,
   type SessionPartition,
-  ShareSession,
   shareEpoch,
-  type TopicPartition,
 } from '../share/share-sessions.ts';
 import { throttle } from '../throttle.ts';
 
@@ -44,7 +44,7 @@ export function handleShareFetch(
   if (refused !== null) respond(refused);
   else if (request.shareSessionEpoch !== shareEpoch.open) {
     const session = continueSession(request, services);
-    if (session instanceof ShareSession) serve(call, session);
+    if (session instanceof MemberSession) serve(call, session);
     else respond(session);
   } else if (hasAcknowledgements(request)) respond(refusal(errorCode.INVALID_REQUEST));
   else {
@@ -85,7 +85,7 @@ function refuseSession({ request, services, respond }: Call): void {
   services.clock.schedule(waitMs, () => respond(refusal(errorCode.SHARE_SESSION_LIMIT_REACHED)));
 }
 
-function serve(call: Call, session: ShareSession): void {
+function serve(call: Call, session: MemberSession): void {
   const { request, context, services } = call;
   const isClosing = request.shareSessionEpoch === shareEpoch.close;
   if (!isClosing && !update(call, session)) {
@@ -112,7 +112,7 @@ function serve(call: Call, session: ShareSession): void {
 }
 
 /** False: the session has no room for its partitions. */
-function update({ request, services }: Call, session: ShareSession): boolean {
+function update({ request, services }: Call, session: MemberSession): boolean {
   for (const { topicId, partitions } of request.topics) {
     for (const { partitionIndex } of partitions) {
       if (!services.shares.sessions.addPartition(session, topicId, partitionIndex)) return false;
@@ -129,7 +129,7 @@ function update({ request, services }: Call, session: ShareSession): boolean {
   return true;
 }
 
-function fetch(call: Call, session: ShareSession, done: (gathered: Gathered) => void): void {
+function fetch(call: Call, session: MemberSession, done: (gathered: Gathered) => void): void {
   const { request, context, services } = call;
   const { access } = context;
   const refused: Gathered = new Map();
@@ -173,7 +173,7 @@ function termsOf({ request, context, services }: Call): FetchTerms {
 }
 
 /** A delivery counts only if its answer leaves this broker. */
-function holdUntilSent({ context, services }: Call, session: ShareSession, gathered: Gathered): void {
+function holdUntilSent({ context, services }: Call, session: MemberSession, gathered: Gathered): void {
   const locked = lockedIn(gathered);
   if (locked.length === 0) return;
   if (session.isOver) {
@@ -190,12 +190,12 @@ function holdUntilSent({ context, services }: Call, session: ShareSession, gathe
   };
 }
 
-const nothing: Delivery = { ...succeeded, index: -1, records: emptyBytes, acquired: [] };
+const nothing: ShareDelivery = { ...succeeded, index: -1, records: emptyBytes, acquired: [] };
 
-function answer(call: Call, session: ShareSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
+function answer(call: Call, session: MemberSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
   const { request, context, services, respond } = call;
   const made = new ShareAnswer<Init<PartitionData>>(context, services);
-  const add = (about: TopicPartition, delivery: Delivery, outcome = succeeded): void => {
+  const add = (about: PartitionById, delivery: ShareDelivery, outcome = succeeded): void => {
     made.add(about.topicId, {
       partitionIndex: about.partition,
       errorCode: delivery.errorCode,
@@ -226,7 +226,7 @@ function answer(call: Call, session: ShareSession, acknowledged: Map<string, Ack
   respond(made.response(services.shares.lockMsOf(session.groupId), throttleTimeMs));
 }
 
-function count({ topics, metrics }: BrokerServices, { topicId }: TopicPartition, { records }: Delivery): void {
+function count({ topics, metrics }: BrokerServices, { topicId }: PartitionById, { records }: ShareDelivery): void {
   const topicRow = records.length === 0 ? -1 : topics.findByIdUuid(topicId);
   if (topicRow >= 0) metrics.countFetch(topicRow, topics.generationOf(topicRow), records.length, false);
 }

@@ -17,7 +17,7 @@ import {
   refusal,
   ShareAnswer,
 } from '../share/share-request.ts';
-import { ShareSession, shareEpoch, type TopicPartition } from '../share/share-sessions.ts';
+import { MemberSession, type PartitionById, shareEpoch } from '../share/share-sessions.ts';
 
 /**
  * ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 renews locks (KIP-1222). The answer waits until the
@@ -38,7 +38,7 @@ export function handleShareAcknowledge(
     groupRefusal(request, context, services) ??
     memberRefusal(request) ??
     (isOpening ? refusal(errorCode.INVALID_SHARE_SESSION_EPOCH) : continueSession(request, services));
-  if (!(session instanceof ShareSession)) {
+  if (!(session instanceof MemberSession)) {
     respond(session);
     return;
   }
@@ -68,17 +68,17 @@ function describe(
   }
   const groupId = request.groupId!;
   const made = new ShareAnswer<Init<PartitionData>>(context, services);
-  const add = (about: TopicPartition, code: number, progress: ShareProgress | null = null): void => {
+  const add = (about: PartitionById, code: number, progress: ShareProgress | null = null): void => {
     const told = { partitionIndex: about.partition, errorCode: code, currentLeader: made.leaderOf(about, code) };
     made.add(about.topicId, { ...told, unknownTaggedFields: progress === null ? [] : progressField(progress) });
   };
-  const placed: Placed<TopicPartition>[] = [];
+  const placed: Placed<PartitionById>[] = [];
   for (const about of namedPartitions(request).values()) {
     const place = sharePlace(services, about, context.access, 'Describe');
     if (typeof place === 'number') add(about, place);
     else placed.push({ place, about });
   }
-  askShareOwners<TopicPartition, ShareProgress | null>(
+  askShareOwners<PartitionById, ShareProgress | null>(
     services,
     placed,
     (some): ShareQuestion => ({ kind: 'share', step: 'progress', groupId, memberId: '', items: some.map(itemOf) }),

@@ -1,13 +1,13 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { acquiredCount, type Delivery, type FetchTerms } from '../../protocol/share-calls.ts';
+import { acquiredCount, type FetchTerms, type ShareDelivery } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
 import { byOwner, giveBack, itemOf, type Placed } from './share-owners.ts';
-import type { Locked, SessionPartition, ShareSession } from './share-sessions.ts';
+import type { Locked, MemberSession, SessionPartition } from './share-sessions.ts';
 
 type Part = readonly [ThreadIndex, readonly Placed<SessionPartition>[]];
-export type Gathered = Map<SessionPartition, Delivery>;
+export type Gathered = Map<SessionPartition, ShareDelivery>;
 
 const ofDeadShard = {
   errorCode: errorCode.UNKNOWN_SERVER_ERROR,
@@ -31,7 +31,7 @@ export function lockedIn(gathered: Gathered): Locked[] {
  */
 export class Gathering {
   private readonly services: BrokerServices;
-  private readonly session: ShareSession;
+  private readonly session: MemberSession;
   private readonly parts: readonly Part[];
   private readonly done: (gathered: Gathered) => void;
   private readonly gathered: Gathered = new Map();
@@ -42,7 +42,7 @@ export class Gathering {
 
   constructor(
     services: BrokerServices,
-    session: ShareSession,
+    session: MemberSession,
     partitions: readonly Placed<SessionPartition>[],
     terms: FetchTerms,
     done: (gathered: Gathered) => void,
@@ -89,7 +89,8 @@ export class Gathering {
       { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, terms },
       (answer) => {
         this.open.splice(this.open.indexOf(asked), 1);
-        const deliveries = (answer as Delivery[] | undefined) ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
+        const deliveries =
+          (answer as ShareDelivery[] | undefined) ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
         const into = this.isOver ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
         if (this.isOver) {
@@ -102,7 +103,7 @@ export class Gathering {
     );
   }
 
-  private subtract({ acquired, records }: Delivery): void {
+  private subtract({ acquired, records }: ShareDelivery): void {
     if (acquired.length === 0) return;
     const maxRecords = this.terms.maxRecords - acquiredCount(acquired);
     const maxBytes = this.terms.maxBytes - records.length;

@@ -1,9 +1,9 @@
 import type { Peer } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { endSession, giveBack } from './share-owners.ts';
-import type { ShareSession } from './share-sessions.ts';
+import type { MemberSession } from './share-sessions.ts';
 
-const sessionsOfPeers = new WeakMap<Peer, Set<ShareSession>>();
+const sessionsOfPeers = new WeakMap<Peer, Set<MemberSession>>();
 
 /**
  * Opens a session that ends with its connection. The other shards drop an earlier session of the member, and say how
@@ -14,7 +14,7 @@ export function openSession(
   memberId: string,
   peer: Peer,
   services: BrokerServices,
-  opened: (session: ShareSession | null) => void,
+  opened: (session: MemberSession | null) => void,
 ): void {
   const { shares, shards, shard } = services;
   const session = shares.sessions.open(groupId, memberId, sessionsOf(peer, services));
@@ -34,10 +34,10 @@ export function openSession(
   counted(0);
 }
 
-function sessionsOf(peer: Peer, services: BrokerServices): Set<ShareSession> {
+function sessionsOf(peer: Peer, services: BrokerServices): Set<MemberSession> {
   const known = sessionsOfPeers.get(peer);
   if (known !== undefined) return known;
-  const sessions = new Set<ShareSession>();
+  const sessions = new Set<MemberSession>();
   sessionsOfPeers.set(peer, sessions);
   // The connection stays on the shard that has its sessions.
   peer.home = undefined;

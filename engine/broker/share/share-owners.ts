@@ -5,12 +5,12 @@ import type { Access } from '../../security/access.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
 import { type PartitionPlace, placeOf } from '../ask-owners.ts';
 import type { BrokerServices } from '../services.ts';
-import type { Locked, ShareSession, TopicPartition } from './share-sessions.ts';
+import type { Locked, MemberSession, PartitionById } from './share-sessions.ts';
 
 /** The place of a partition, or the error code that a share request for it gets. */
 export function sharePlace(
   services: BrokerServices,
-  { topicId, partition }: TopicPartition,
+  { topicId, partition }: PartitionById,
   access?: Access,
   operation: AclOperation = 'Read',
 ): PartitionPlace | number {
@@ -59,7 +59,7 @@ export function askShareOwners<About, Answer>(
 }
 
 /** Partitions that this node no longer leads have no locks here. */
-function stillLed<About extends TopicPartition>(services: BrokerServices, all: Iterable<About>): Placed<About>[] {
+function stillLed<About extends PartitionById>(services: BrokerServices, all: Iterable<About>): Placed<About>[] {
   return [...all].flatMap((about) => {
     const place = sharePlace(services, about);
     return typeof place === 'number' ? [] : [{ place, about }];
@@ -72,7 +72,7 @@ const unheeded = (): void => {};
 /** Unlocks records that their member never got. */
 export function giveBack(
   services: BrokerServices,
-  { groupId, memberId }: ShareSession,
+  { groupId, memberId }: MemberSession,
   locked: readonly Locked[],
 ): void {
   const question = (some: readonly Placed<Locked>[]): ShareQuestion => {
@@ -83,7 +83,7 @@ export function giveBack(
 }
 
 /** Ends a session and releases its member's records. `done` when that is stored. */
-export function endSession(services: BrokerServices, session: ShareSession, done = unheeded): void {
+export function endSession(services: BrokerServices, session: MemberSession, done = unheeded): void {
   const { groupId, memberId, partitions, isOver } = session;
   services.shares.sessions.remove(session);
   // A session that was replaced has left its locks to its successor.

@@ -14,7 +14,7 @@ import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { askShareOwners, itemOf, type Placed, sharePlace } from './share-owners.ts';
-import { partitionKey, type ShareSession, shareEpoch, type TopicPartition } from './share-sessions.ts';
+import { type MemberSession, type PartitionById, partitionKey, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */
 const longestMemberId = 36;
@@ -57,7 +57,7 @@ export function memberRefusal({ memberId }: ShareRequest): ShareOutcome | null {
 }
 
 /** The session that a request continues or closes. */
-export function continueSession(request: ShareRequest, { shares }: BrokerServices): ShareSession | ShareOutcome {
+export function continueSession(request: ShareRequest, { shares }: BrokerServices): MemberSession | ShareOutcome {
   const session = shares.sessions.get(request.groupId!, request.memberId!);
   if (session === undefined) return refusal(errorCode.SHARE_SESSION_NOT_FOUND);
   if (request.shareSessionEpoch === shareEpoch.close) return session;
@@ -67,7 +67,7 @@ export function continueSession(request: ShareRequest, { shares }: BrokerService
 }
 
 /** The result of a partition's acknowledgements. */
-export interface Acknowledged extends TopicPartition {
+export interface Acknowledged extends PartitionById {
   readonly batches: readonly Acknowledgement[];
   outcome: ShareOutcome;
 }
@@ -143,7 +143,7 @@ export class ShareAnswer<Partition> {
   }
 
   /** The field `currentLeader`, which has its zeros unless the client asked the wrong broker. */
-  leaderOf({ topicId, partition }: TopicPartition, code: number): { leaderId: number; leaderEpoch: number } {
+  leaderOf({ topicId, partition }: PartitionById, code: number): { leaderId: number; leaderEpoch: number } {
     if (code !== errorCode.NOT_LEADER_OR_FOLLOWER) return { leaderId: 0, leaderEpoch: 0 };
     const { id, epoch } = this.hints.leaderOfId(topicId, partition);
     return { leaderId: id, leaderEpoch: epoch };

@@ -6,19 +6,19 @@ export const shareEpoch = { open: 0, close: -1 } as const;
 /** The partitions in all sessions of a shard. */
 const mostPartitions = 250_000;
 
-export interface TopicPartition {
+export interface PartitionById {
   readonly topicId: TopicId;
   readonly partition: number;
 }
 
-export interface SessionPartition extends TopicPartition {
+export interface SessionPartition extends PartitionById {
   /** The next answer names it even without records. */
   mustTell: boolean;
   /** It is not fetched any more, but the member may still hold locks there. */
   isForgotten: boolean;
 }
 
-export interface Locked extends TopicPartition {
+export interface Locked extends PartitionById {
   readonly acquired: readonly Acquired[];
 }
 
@@ -27,12 +27,12 @@ export function partitionKey(topicId: TopicId, partition: number): string {
 }
 
 /** What one member of a share group fetches from this broker (KIP-932). */
-export class ShareSession {
+export class MemberSession {
   readonly groupId: string;
   readonly memberId: string;
   readonly partitions = new Map<string, SessionPartition>();
   /** The sessions that end with the same connection. */
-  readonly ofConnection: Set<ShareSession>;
+  readonly ofConnection: Set<MemberSession>;
   nextEpoch = 1;
   isOver = false;
   /** Ends the fetch that waits. */
@@ -40,7 +40,7 @@ export class ShareSession {
   /** The records in answers that the kernel has not taken completely. */
   readonly unsent: (readonly Locked[])[] = [];
 
-  constructor(groupId: string, memberId: string, ofConnection: Set<ShareSession>) {
+  constructor(groupId: string, memberId: string, ofConnection: Set<MemberSession>) {
     this.groupId = groupId;
     this.memberId = memberId;
     this.ofConnection = ofConnection;
@@ -56,17 +56,17 @@ export class ShareSessions {
   size = 0;
   partitionCount = 0;
   /** By member and group. */
-  private readonly members = new Map<string, Map<string, ShareSession>>();
+  private readonly members = new Map<string, Map<string, MemberSession>>();
   private fetchCount = 0;
 
-  get(groupId: string, memberId: string): ShareSession | undefined {
+  get(groupId: string, memberId: string): MemberSession | undefined {
     return this.members.get(memberId)?.get(groupId);
   }
 
   /** It replaces an earlier session of the member, whose locks stay. */
-  open(groupId: string, memberId: string, ofConnection: Set<ShareSession>): ShareSession {
+  open(groupId: string, memberId: string, ofConnection: Set<MemberSession>): MemberSession {
     this.openedElsewhere(groupId, memberId);
-    const session = new ShareSession(groupId, memberId, ofConnection);
+    const session = new MemberSession(groupId, memberId, ofConnection);
     this.members.set(memberId, (this.members.get(memberId) ?? new Map()).set(groupId, session));
     ofConnection.add(session);
     this.size += 1;
@@ -80,7 +80,7 @@ export class ShareSessions {
     return this.size;
   }
 
-  remove(session: ShareSession): void {
+  remove(session: MemberSession): void {
     if (session.isOver) return;
     session.isOver = true;
     const groups = this.members.get(session.memberId)!;
@@ -93,7 +93,7 @@ export class ShareSessions {
   }
 
   /** False: there is no room for another partition. */
-  addPartition(session: ShareSession, topicId: TopicId, partition: number): boolean {
+  addPartition(session: MemberSession, topicId: TopicId, partition: number): boolean {
     const key = partitionKey(topicId, partition);
     const known = session.partitions.get(key);
     if (known?.isForgotten === false) return true;
@@ -104,7 +104,7 @@ export class ShareSessions {
   }
 
   /** `mayHoldLocks`: the partition is led here, so the end of the session must release its records. */
-  forget(session: ShareSession, known: SessionPartition, mayHoldLocks: boolean): void {
+  forget(session: MemberSession, known: SessionPartition, mayHoldLocks: boolean): void {
     known.isForgotten = true;
     if (mayHoldLocks) return;
     session.partitions.delete(partitionKey(known.topicId, known.partition));

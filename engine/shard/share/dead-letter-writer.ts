@@ -20,7 +20,7 @@ const mostBatchBytes = 1024 * 1024;
 const enableKey = 'errors.deadletterqueue.group.enable';
 
 /** Null: all is committed. Otherwise why not; some of the letters may have been written. */
-export type Written = (problem: string | null) => void;
+export type LettersWritten = (problem: string | null) => void;
 
 export interface DeadLetterOptions {
   readonly nodeId: number;
@@ -54,7 +54,7 @@ export class DeadLetterWriter {
   }
 
   /** The letters of one partition go to one partition, in their order. `done` may be called at once. */
-  write(topic: string, sourcePartition: number, letters: readonly Letter[], done: Written): void {
+  write(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
     const { metadata, clock, checksum } = this.options;
     const topicRow = metadata.topics.findByNameString(topic);
     const problem = this.problemOf(topic, topicRow);
@@ -93,7 +93,7 @@ export class DeadLetterWriter {
     return isEnabled ? null : `the topic ${topic} does not have ${enableKey}=true`;
   }
 
-  private create(name: string, done: Written): void {
+  private create(name: string, done: LettersWritten): void {
     const configs = [
       { name: enableKey, value: 'true' },
       { name: 'message.timestamp.type', value: 'CreateTime' },

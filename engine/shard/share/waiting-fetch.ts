@@ -2,8 +2,8 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import {
   type Acquired,
   acquiredCount,
-  type Delivery,
   type FetchTerms,
+  type ShareDelivery,
   type ShareOutcome,
 } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
@@ -55,7 +55,7 @@ export class Seat {
     this.end(refusedDelivery(this.index, errorCode, errorMessage));
   }
 
-  private end(delivery: Delivery): void {
+  private end(delivery: ShareDelivery): void {
     this.isServed = true;
     this.source.withdraw(this);
     this.fetch.add(delivery);
@@ -63,7 +63,7 @@ export class Seat {
   }
 }
 
-export function refusedDelivery(index: number, errorCode: number, errorMessage: string | null = null): Delivery {
+export function refusedDelivery(index: number, errorCode: number, errorMessage: string | null = null): ShareDelivery {
   return { index, errorCode, errorMessage, records: emptyBytes, acquired: [] };
 }
 
@@ -80,9 +80,9 @@ export class WaitingFetch {
   takesOneBatch: boolean;
   askedCount = 0;
   isOver = false;
-  private readonly deliveries: Delivery[] = [];
+  private readonly deliveries: ShareDelivery[] = [];
   private readonly clock: Clock;
-  private readonly answer: (deliveries: readonly Delivery[]) => void;
+  private readonly answer: (deliveries: readonly ShareDelivery[]) => void;
   private timer: Timer | undefined;
   /** It is answered as soon as no partition is asked any more. */
   private isDue: boolean;
@@ -90,7 +90,12 @@ export class WaitingFetch {
   private isReady: boolean;
   private mustAskAgain = false;
 
-  constructor(memberId: string, terms: FetchTerms, clock: Clock, answer: (deliveries: readonly Delivery[]) => void) {
+  constructor(
+    memberId: string,
+    terms: FetchTerms,
+    clock: Clock,
+    answer: (deliveries: readonly ShareDelivery[]) => void,
+  ) {
     this.memberId = memberId;
     this.terms = terms;
     this.clock = clock;
@@ -121,7 +126,7 @@ export class WaitingFetch {
     return this.isReady && !this.isFull;
   }
 
-  add(delivery: Delivery): void {
+  add(delivery: ShareDelivery): void {
     this.deliveries.push(delivery);
     this.leftRecords -= acquiredCount(delivery.acquired);
     this.leftBytes -= delivery.records.length;

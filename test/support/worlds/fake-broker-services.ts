@@ -286,10 +286,9 @@ export class FakeBroker {
     const { clock, logger, metadata, options } = this;
     const shards = options.shards ?? 2;
     const properties = new Map(Object.entries({ ...plainProperties, ...options.properties }));
-    const fixed = parseBrokerConfig(properties);
-    const config = resolveBroker(fixed, noDynamicConfigs);
+    const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
     return {
-      ...testAuthentication(fixed, clock, logger),
+      ...testAuthentication(config.fixed, clock, logger),
       nodeId: 1,
       shard: 0,
       shards,

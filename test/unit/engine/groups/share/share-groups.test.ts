@@ -49,6 +49,17 @@ test("a group's own intervals count within the broker's limits, and a silent mem
   assert.deepEqual([host.machine.usage.share, host.machine.usage.bytes], [{ Empty: 1, Stable: 0 }, 0]);
 });
 
+test('a heartbeat that waits for other records keeps its member, although the session ends while it waits', () => {
+  const host = hostWithTopic();
+  host.ask(beat('m', 0, ['none']));
+  host.pass(44_000);
+  host.send(beat('other', 0, ['none']));
+  host.send(beat('m', 2));
+  host.pass(2000);
+  host.settle();
+  assert.deepEqual([...host.served!.group.members.keys()], ['m', 'other']);
+});
+
 test('a full group refuses new members, and keeps those that it has', () => {
   const host = hostWithTopic();
   for (let number = 0; number < 200; number++) host.send(beat(`m${number}`, 0, ['none']));

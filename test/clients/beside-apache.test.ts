@@ -15,3 +15,4 @@ import './beside-apache/share-requests.ts';
 import './beside-apache/streams-commands.ts';
 import './beside-apache/declared-clusters.ts';
 import './beside-apache/delayed-records.ts';
+import './beside-apache/share-coordinators.ts';

@@ -200,7 +200,11 @@ async function groupCourse(witness: ShareWitness, random: SeededRandom, memberCo
     () => member(() => ({ memberEpoch: -1 })),
     () => witness.ask('ShareGroupDescribe', { groupIds: [groupId], includeAuthorizedOperations: true }),
     () => {
-      const topics = random.oneIn(2) ? null : someNames().map((topicName) => ({ topicName, partitions: partitions() }));
+      // For a partition that a topic does not have, Apache Kafka gives the same answer, but only after half a minute.
+      const known = (name: string) =>
+        partitions().filter((index) => index < (witness.topics.get(name)?.partitions ?? 9));
+      const named = someNames().map((topicName) => ({ topicName, partitions: [...new Set([0, ...known(topicName)])] }));
+      const topics = random.oneIn(2) ? null : named;
       return witness.ask('DescribeShareGroupOffsets', { groups: [{ groupId, topics }] }, random.below(2));
     },
     () => {

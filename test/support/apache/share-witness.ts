@@ -131,7 +131,7 @@ export class ShareWitness {
     return read.flatMap(({ offset, key, value }) => {
       this.next.set(topic, offset + 1);
       const record = decode(Buffer.from(key!, 'hex'), value === null ? null : Buffer.from(value, 'hex'));
-      if (record === null) return [];
+      if (record === null || !key!.includes(Buffer.from(this.groupId).toString('hex'))) return [];
       const hex = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString('hex');
       const { key: keyAgain, value: valueAgain } = encode(record);
       // Topics without partitions are dropped from assignments.

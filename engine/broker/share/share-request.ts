@@ -46,7 +46,7 @@ export function groupRefusal(
   services: BrokerServices,
   operation: AclOperation = 'Read',
 ): ShareOutcome | null {
-  if (!servesShareGroups(services)) return refusal(errorCode.UNSUPPORTED_VERSION);
+  if (!servesShareGroups(services)) return { errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage: null };
   if (groupId === null) return refusal(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
   return context.access.allows(operation, 'Group', groupId) ? null : refusal(errorCode.GROUP_AUTHORIZATION_FAILED);
 }

@@ -1,4 +1,4 @@
-/** Groups of the consumer protocol (KIP-848). */
+/** Groups of the consumer protocol (KIP-848), and share groups, whose requests have the fields that are checked. */
 import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupDescribeRequest } from '../../protocol/generated/consumer-group-describe-request.js';
 import type {
@@ -36,7 +36,7 @@ export const checkConsumerGroupDescribe: Check<ConsumerGroupDescribeRequest, Con
   };
   const complete = ({ groups = [], ...rest }: Init<ConsumerGroupDescribeResponse>) => ({
     ...rest,
-    groups: [...groups.map(shown), ...answers],
+    groups: [...answers, ...groups.map(shown)],
   });
   return { request: { ...request, groupIds: allowed }, complete };
 };

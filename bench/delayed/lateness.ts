@@ -12,7 +12,7 @@ const topic = 'delayed';
 const recordsPerMinute = 100_000;
 const recordBytes = 100;
 /** The time for sending, before the first record is due. */
-const leadMs = 5000;
+const leadMs = 15_000;
 /** How long the consumer waits after the last time: for doubles, and at most for records that are missing. */
 const afterMs = 1000;
 const patienceMs = 60_000;
@@ -57,7 +57,7 @@ async function oneRound(nodes: number, count: number, spanMs: number, options: O
     await victim.start();
     return [killedMs, nowMs()];
   };
-  const [{ lateMs, doubled }, [killedMs, backMs]] = await Promise.all([
+  const [{ lateMs, appendedMs, doubled }, [killedMs, backMs]] = await Promise.all([
     receive(client, dueMs, firstMs + spanMs),
     restart(),
   ]);
@@ -71,6 +71,8 @@ async function oneRound(nodes: number, count: number, spanMs: number, options: O
     'p50 late ms': at(all, 0.5),
     'most late ms': at(all, 1),
     'p99 late, without the restart ms': at(beside, 0.99),
+    'p99 late in the log ms': at(Float64Array.from(appendedMs).sort(), 0.99),
+    'least late ms': all[0] ?? Number.NaN,
     'more than 10 ms late %': (100 * all.filter((ms) => ms > aimMs).length) / count,
     'restart ms': backMs - killedMs,
     'lost records': count - lateMs.size,
@@ -91,16 +93,18 @@ async function send(client: Client, dueMs: readonly number[]): Promise<void> {
 
 async function receive(client: Client, dueMs: readonly number[], lastMs: number) {
   const lateMs = new Map<number, number>();
+  const appendedMs: number[] = [];
   let doubled = 0;
   await using reader = client.reader({ topics: [topic], from: 'earliest' });
   while (Date.now() < lastMs + (lateMs.size < dueMs.length ? patienceMs : afterMs)) {
     const records = await reader.read({ maxWaitMs: 200, maxRecords: dueMs.length });
     const cameMs = nowMs();
-    for (const { key } of records) {
+    for (const { key, timestampMs } of records) {
       const index = Number(Buffer.from(key!).toString());
+      appendedMs.push(timestampMs - dueMs[index]!);
       if (lateMs.has(index)) doubled += 1;
       else lateMs.set(index, cameMs - dueMs[index]!);
     }
   }
-  return { lateMs, doubled };
+  return { lateMs, appendedMs, doubled };
 }

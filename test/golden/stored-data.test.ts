@@ -6,12 +6,14 @@ import { test } from 'node:test';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { readStored } from '../support/nodes/stored-data.ts';
+import { checkStoredDelays } from '../support/nodes/stored-delays.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/compatibility.md'), 'utf8');
 /** The commits in the table of format versions. */
 const commits = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
+const withDelays = commits.slice(2);
 
 test('every format version in the docs has its commit and its stored examples', () => {
   assert.ok(commits.length > 0);
@@ -34,6 +36,10 @@ for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-ki
     const node = await startMillrace({ directory: join(home, 'data'), properties }, t);
     const expected: unknown = JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8'));
     assert.deepEqual(await readStored(node.port, t), expected);
+    if (withDelays.includes(name.slice(0, 7))) {
+      await checkStoredDelays(node.bootstrap);
+      assert.doesNotMatch(node.output(), /checkpoint of delayed records/);
+    }
     await node.stop();
     await node.restart();
     assert.deepEqual(await readStored(node.port, t), expected);

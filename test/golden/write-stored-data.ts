@@ -13,6 +13,7 @@ import { TestConnection } from '../support/clients/test-connection.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { codecs, readStored, storedGroups } from '../support/nodes/stored-data.ts';
+import { storeDelays } from '../support/nodes/stored-delays.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -33,6 +34,7 @@ async function write(end: 'clean' | 'killed'): Promise<void> {
   const program = join(resolve(checkout), 'bin/millrace.js');
   const node = await startMillrace({ program, directory: join(home, 'data'), properties });
   try {
+    await storeDelays(node.bootstrap);
     await fill(node);
     const contents = await readStored(node.port);
     if (end === 'clean') await node.stop();

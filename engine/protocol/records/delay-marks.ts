@@ -3,10 +3,12 @@
  * of its records. Apache Kafka uses neither, and copies both.
  */
 import { batchAttributes } from '../batch-layout.ts';
+import { deadLetterHeader } from '../dead-letter-headers.ts';
+import { delayHeader } from '../delay-headers.ts';
 import type { RecordHeader } from './batch-builder.ts';
-import { batchAttributesOf } from './batch-view.ts';
+import { batchAttributesOf, batchCodec } from './batch-view.ts';
 import { isOldBatch } from './old-batches.ts';
-import type { RecordCursor } from './record-cursor.ts';
+import { RecordCursor } from './record-cursor.ts';
 
 /** The attributes of a record in a batch that `hides`. Consumers get only plain records. */
 export const recordMark = {
@@ -27,8 +29,36 @@ export interface RecordContent {
   readonly headers: readonly RecordHeader[];
 }
 
-export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
+/** The name of the last header of a marked record, by its mark; a delivered copy is plain. */
+const lastHeaders = [
+  delayHeader.sentOffset,
+  delayHeader.deliverAt,
+  deadLetterHeader.deliveryCount,
+  delayHeader.sentOffset,
+].map(asciiBytes);
+const probe = new RecordCursor();
+
+export function hasDelayBits(bytes: Uint8Array, at: number): boolean {
   return (batchAttributesOf(bytes, at) & delayMarks) !== 0 && !isOldBatch(bytes, at);
+}
+
+/**
+ * Whether a broker has marked this whole batch. The bits alone do not prove that: Apache Kafka and earlier releases
+ * store them as a producer has set them. So the first marked record must end with the broker's header.
+ */
+export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
+  if (!hasDelayBits(bytes, at) || batchCodec(bytes, at) !== 0) return false;
+  const isOfCopies = (batchAttributesOf(bytes, at) & batchAttributes.hides) === 0;
+  probe.openBatch(bytes, at);
+  while (probe.next()) {
+    if (!isOfCopies && probe.attributes === recordMark.plain) continue;
+    const name = lastHeaders.at(probe.attributes);
+    if (name === undefined || Number.isNaN(lastHeaderNumber(probe))) return false;
+    return (
+      name.length === probe.headerKeyLength && name.every((byte, index) => bytes[probe.headerKeyAt + index] === byte)
+    );
+  }
+  return false;
 }
 
 /** Numbers of so many digits are exact. */

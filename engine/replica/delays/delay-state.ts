@@ -2,7 +2,7 @@ import type { Checksum } from '../../base/codec.ts';
 import { readEndTransactionMarker } from '../../log/control-record.ts';
 import { batchAttributes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
-import { hasDelayMark, lastHeaderNumber, recordMark } from '../../protocol/records/delay-marks.ts';
+import { hasDelayBits, hasDelayMark, lastHeaderNumber, recordMark } from '../../protocol/records/delay-marks.ts';
 import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { WaitingIndex } from './waiting-index.ts';
@@ -59,12 +59,14 @@ export class DelayState {
     const baseOffset = view.batchBaseOffset(bytes, at);
     let added = 0;
     if (!isOldBatch(bytes, at)) {
-      if (hasDelayMark(bytes, at)) this.lastMarkedOffset = lastOffset;
+      const isMarked = hasDelayMark(bytes, at);
+      if (isMarked) this.lastMarkedOffset = lastOffset;
       if (baseOffset > this.nextOffset) this.forgetBelow(baseOffset);
       const isThinned = view.batchRecordCount(bytes, at) !== lastOffset - baseOffset + 1;
       if (isThinned || view.batchHasDeleteHorizon(bytes, at)) this.forgetBelow(lastOffset + 1);
       else if (view.batchIsControl(bytes, at)) this.endTransaction(bytes, at);
-      else if (hasDelayMark(bytes, at)) added = this.replayMarked(bytes, at, checksum);
+      else if (hasDelayBits(bytes, at) && !view.isIntactBatch(bytes, at, bytes.length, checksum)) added = -1;
+      else if (isMarked) added = this.replayMarked(bytes, at, checksum);
     }
     this.nextOffset = Math.max(this.nextOffset, lastOffset + 1);
     return added;
@@ -82,7 +84,6 @@ export class DelayState {
   }
 
   private replayMarked(bytes: Uint8Array, at: number, checksum: Checksum): number {
-    if (!view.isIntactBatch(bytes, at, bytes.length, checksum)) return -1;
     cursor.openBatch(bytes, at);
     if ((view.batchAttributesOf(bytes, at) & batchAttributes.settles) !== 0) {
       while (cursor.next()) {

@@ -34,9 +34,8 @@ export function hideWaiting(bytes: Uint8Array, fetchOffset: number, checksum: Ch
     }
   }
   if (!isLastHidden) return to;
-  const stop = placeholder(checksum);
-  // Only a batch that the cleaner has emptied leaves less room than that; it hides nothing.
-  const last = to + stop.length <= bytes.length ? stop : emptied(checksum);
+  // It is smaller than any batch with a marked record.
+  const last = placeholder(checksum);
   bytes.set(last, to);
   return to + last.length;
 }
@@ -46,7 +45,7 @@ function copyPlain(bytes: Uint8Array, at: number, to: number, fetchOffset: numbe
   const attributes = view.batchAttributesOf(bytes, at);
   let end = to + view.batchSizeBytes(bytes, at);
   header.set(bytes.subarray(at, at + batchHeaderBytes));
-  if ((attributes & batchAttributes.hides) === 0 && view.batchRecordCount(bytes, at) > 0) {
+  if ((attributes & batchAttributes.hides) === 0) {
     bytes.copyWithin(to, at, at + end - to);
   } else {
     let [count, lastDelta] = [0, 0];
@@ -82,12 +81,4 @@ function placeholder(checksum: Checksum): Uint8Array {
   return new BatchBuilder({ baseOffset, partitionLeaderEpoch, isControl: true })
     .appendControl(view.batchMaxTimestamp(header, 0), controlRecordType.commit, endTxnMarkerValue(0))
     .build(checksum);
-}
-
-function emptied(checksum: Checksum): Uint8Array {
-  view.setBatchAttributes(header, 0, view.batchAttributesOf(header, 0) & ~delayMarks);
-  writeInt32(header, batchLayout.batchLength, batchHeaderBytes - logOverheadBytes);
-  writeInt32(header, batchLayout.recordCount, 0);
-  view.sealBatch(header, 0, checksum);
-  return header;
 }

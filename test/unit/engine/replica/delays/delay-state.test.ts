@@ -14,7 +14,9 @@ import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { delayedBatch, seenIn } from '../../../../support/samples/delayed-batches.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
-const lastHeader = (number: number) => [{ key: asciiBytes('millrace.deliver-at'), value: asciiBytes(String(number)) }];
+const lastHeader = (number: number, name = 'millrace.deliver-at') => [
+  { key: asciiBytes(name), value: asciiBytes(String(number)) },
+];
 
 /** For each record its time, or null for a plain one. Values are the offsets. */
 function held(baseOffset: number, dues: readonly (number | null)[], options: BatchOptions = {}): Uint8Array {
@@ -28,7 +30,9 @@ function held(baseOffset: number, dues: readonly (number | null)[], options: Bat
 
 function copyOf(baseOffset: number, offset: number): Uint8Array {
   const builder = new BatchBuilder({ baseOffset, marks: batchAttributes.settles });
-  return builder.append(1, null, asciiBytes(String(baseOffset)), lastHeader(offset)).build(checksum);
+  return builder
+    .append(1, null, asciiBytes(String(baseOffset)), lastHeader(offset, 'millrace.sent-offset'))
+    .build(checksum);
 }
 
 const of = (producerId: bigint): BatchOptions => ({ producerId, producerEpoch: 0, isTransactional: true });

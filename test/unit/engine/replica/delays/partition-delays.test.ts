@@ -1,10 +1,17 @@
 /** Delayed records on replicas in memory, by a clock that the test moves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { delayFileName } from '#engine/log/file-names.ts';
+import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
+import { delayMarks } from '#engine/protocol/records/delay-marks.ts';
+import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { compression } from '../../../../../native-bindings/compression.ts';
 import {
+  builderOf,
   delayedBatch,
   type SampleRecord,
   type SeenRecord,
@@ -208,3 +215,32 @@ test('a topic without the key has nothing of all this', async () => {
   assert.deepEqual([await values(), partition(1).delays, partition(2).delays], [['a'], null, null]);
   assert.ok(!files(1).some((name) => name.endsWith(delayFileName)));
 });
+
+for (const hasKey of [false, true]) {
+  test(`batches in which a producer of old has set the bits are served as they are, ${hasKey ? 'with' : 'without'} the key`, async () => {
+    const { cluster, send, partition } = await start({ 'millrace.delayed.delivery': String(hasKey) }, { nodes: 2 });
+    const { log } = partition();
+    const stored: Uint8Array[] = [];
+    for (const marks of [batchAttributes.hides, batchAttributes.settles, delayMarks]) {
+      for (const codec of [compressionCodec.none, compressionCodec.lz4]) {
+        for (const attributes of [0, 1, 2, 3, 0xfb]) {
+          const options = { marks, baseOffset: log.nextOffset, partitionLeaderEpoch: 0 };
+          const builder = builderOf([{ value: 'old', headers: [['retries', '0']] }], cluster.clock.wallMs(), options);
+          const batch = await builder.markLast(attributes).buildCompressed(checksum, compression, codec);
+          // As a broker that refuses none of them has appended it.
+          log.stage(batch, 0, batch.length);
+          stored.push(batch);
+        }
+      }
+    }
+    await send([{ value: 'new' }]);
+    await cluster.until(() => partition(2).log.highWatermark === 31, 'the follower has all');
+    await cluster.run(10);
+    const whole = joinedBytes(stored);
+    for (const id of [1, 2]) {
+      const { records } = await cluster.fetchAndWait(id, 0, 0, '');
+      assert.deepEqual(Uint8Array.from(records!.subarray(0, whole.length)), whole);
+      assert.deepEqual([partition(id).delays !== null, partition(id).log.logEndOffset], [hasKey, 31]);
+    }
+  });
+}

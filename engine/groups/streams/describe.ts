@@ -10,7 +10,7 @@ import type { StreamsMember } from './member.ts';
 import { pairsOf } from './records.ts';
 import type { ServedStreams } from './served-streams.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { compareTexts, listed, listsOf, type Task, taskOf } from './tasks.ts';
+import { compareTexts, listed, listsOf, type StreamsTask, taskOf } from './tasks.ts';
 import { TopicView } from './topic-view.ts';
 import type { TopicInfo, Topology } from './topology.ts';
 
@@ -73,7 +73,7 @@ function describeMember(group: StreamsGroup, member: StreamsMember): Init<Member
   };
 }
 
-function listOffsets(offsets: ReadonlyMap<Task, bigint>) {
+function listOffsets(offsets: ReadonlyMap<StreamsTask, bigint>) {
   return listed(offsets.keys()).flatMap(({ subtopologyId, partitions }) =>
     partitions.map((partition) => ({
       subtopologyId,

@@ -1,4 +1,4 @@
-import { isSameMap, noTasks, type Task, type Tasks } from './tasks.ts';
+import { isSameMap, noTasks, type StreamsTask, type Tasks } from './tasks.ts';
 
 /** The numbers are those of the records. */
 export const memberState = {
@@ -12,15 +12,15 @@ export const memberState = {
   unknown: 127,
 } as const;
 
-export type MemberState = (typeof memberState)[keyof typeof memberState];
+type MemberState = (typeof memberState)[keyof typeof memberState];
 
-export interface Endpoint {
+interface Endpoint {
   readonly host: string;
   readonly port: number;
 }
 
 /** What a member says about itself. */
-export interface MemberMetadata {
+export interface StreamsMemberMetadata {
   readonly instanceId: string | null;
   readonly rackId: string | null;
   readonly clientId: string;
@@ -35,21 +35,21 @@ export interface MemberMetadata {
 }
 
 /** How far a member has come towards its target. */
-export interface MemberAssignment {
+export interface StreamsMemberAssignment {
   readonly epoch: number;
   readonly previousEpoch: number;
   readonly state: MemberState;
   readonly assigned: Tasks;
   readonly revoking: Tasks;
   /** The epoch in which the member got each active task, assigned or revoking. */
-  readonly since: ReadonlyMap<Task, number>;
+  readonly since: ReadonlyMap<StreamsTask, number>;
 }
 
-export interface StreamsMember extends MemberMetadata, MemberAssignment {
+export interface StreamsMember extends StreamsMemberMetadata, StreamsMemberAssignment {
   readonly id: string;
 }
 
-export const noAssignment: MemberAssignment = {
+export const noAssignment: StreamsMemberAssignment = {
   epoch: 0,
   previousEpoch: 0,
   state: memberState.stable,
@@ -58,7 +58,7 @@ export const noAssignment: MemberAssignment = {
   since: new Map(),
 };
 
-const noMetadata: MemberMetadata = {
+const noMetadata: StreamsMemberMetadata = {
   instanceId: null,
   rackId: null,
   clientId: '',
@@ -72,7 +72,7 @@ const noMetadata: MemberMetadata = {
 
 export const newMember = (id: string): StreamsMember => ({ id, ...noMetadata, ...noAssignment });
 
-export function isReconciled({ state, epoch }: MemberAssignment, targetEpoch: number): boolean {
+export function isReconciled({ state, epoch }: StreamsMemberAssignment, targetEpoch: number): boolean {
   return state === memberState.stable && epoch === targetEpoch;
 }
 
@@ -81,7 +81,7 @@ export function isSameEndpoint(one: Endpoint | null, other: Endpoint | null): bo
 }
 
 /** Whether an assignor could not tell the two apart. */
-export function isSameToAssignors(one: MemberMetadata, other: MemberMetadata): boolean {
+export function isSameToAssignors(one: StreamsMemberMetadata, other: StreamsMemberMetadata): boolean {
   return (
     one.topologyEpoch === other.topologyEpoch &&
     one.rackId === other.rackId &&
@@ -90,7 +90,7 @@ export function isSameToAssignors(one: MemberMetadata, other: MemberMetadata): b
   );
 }
 
-export function isSameMetadata(one: MemberMetadata, other: MemberMetadata): boolean {
+export function isSameMetadata(one: StreamsMemberMetadata, other: StreamsMemberMetadata): boolean {
   return (
     isSameToAssignors(one, other) &&
     one.instanceId === other.instanceId &&
@@ -101,7 +101,7 @@ export function isSameMetadata(one: MemberMetadata, other: MemberMetadata): bool
   );
 }
 
-export function isSameAssignment(one: MemberAssignment, other: MemberAssignment): boolean {
+export function isSameAssignment(one: StreamsMemberAssignment, other: StreamsMemberAssignment): boolean {
   return (
     one.epoch === other.epoch &&
     one.previousEpoch === other.previousEpoch &&

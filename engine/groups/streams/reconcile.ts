@@ -1,13 +1,13 @@
 import { memberState, type StreamsMember } from './member.ts';
-import { eachTask, noTasks, type Role, roles, type Task, type TaskLists, type Tasks } from './tasks.ts';
+import { eachTask, noTasks, roles, type StreamsTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
 
 /** The tasks that members have, or have not given up yet. */
 export interface Holders {
-  isActive(task: Task): boolean;
-  isOnProcess(task: Task, role: Role, processId: string): boolean;
+  isActive(task: StreamsTask): boolean;
+  isOnProcess(task: StreamsTask, role: TaskRole, processId: string): boolean;
 }
 
-export interface Step {
+interface Step {
   readonly target: Tasks;
   readonly targetEpoch: number;
   /** The tasks that the member claims to have; null if its request leaves them out. */
@@ -37,7 +37,12 @@ function mayHaveAny(owned: TaskLists | null, tasks: Tasks): boolean {
 }
 
 /** A task is active on one member of the group, and a process has it once, because it has one directory for it. */
-function isFree({ assigned, processId }: StreamsMember, task: Task, wanted: Role, holders: Holders): boolean {
+function isFree(
+  { assigned, processId }: StreamsMember,
+  task: StreamsTask,
+  wanted: TaskRole,
+  holders: Holders,
+): boolean {
   if (wanted === 'active' && holders.isActive(task)) return false;
   // An active task turns into a standby task in place, but not into a warm-up task.
   const own = wanted === 'warmup' && assigned.get(task) === 'active' ? undefined : assigned.get(task);
@@ -47,15 +52,15 @@ function isFree({ assigned, processId }: StreamsMember, task: Task, wanted: Role
 /** `revokingEpoch`: the member's epoch if it must give tasks up. */
 function advance(member: StreamsMember, revokingEpoch: number, step: Step): StreamsMember {
   const { target, targetEpoch, owned, holders } = step;
-  const gained = new Map<Task, Role>();
+  const gained = new Map<StreamsTask, TaskRole>();
   let isWaiting = false;
   for (const [task, role] of target) {
     if (member.assigned.get(task) === role) continue;
     if (isFree(member, task, role, holders)) gained.set(task, role);
     else isWaiting = true;
   }
-  const kept = new Map<Task, Role>();
-  const revoking = new Map<Task, Role>();
+  const kept = new Map<StreamsTask, TaskRole>();
+  const revoking = new Map<StreamsTask, TaskRole>();
   for (const [task, role] of member.assigned) {
     const wanted = target.get(task);
     // A copy is kept up to date until its task becomes active here.
@@ -74,7 +79,7 @@ function advance(member: StreamsMember, revokingEpoch: number, step: Step): Stre
           assigned: new Map([...kept, ...gained]),
           revoking: noTasks,
         };
-  const since = new Map<Task, number>();
+  const since = new Map<StreamsTask, number>();
   for (const [task, role] of [...next.assigned, ...next.revoking]) {
     if (role === 'active') since.set(task, member.since.get(task) ?? targetEpoch);
   }

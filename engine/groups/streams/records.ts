@@ -27,8 +27,8 @@ import type { Reader } from '../../protocol/reader.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import { requireTexts } from '../consumer/records.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
-import { type MemberAssignment, type MemberMetadata, memberState } from './member.ts';
-import { compareTexts, eachTask, listsOf, type Task, type TaskIds, type Tasks, taskOf } from './tasks.ts';
+import { memberState, type StreamsMemberAssignment, type StreamsMemberMetadata } from './member.ts';
+import { compareTexts, eachTask, listsOf, type StreamsTask, type TaskIds, type Tasks, taskOf } from './tasks.ts';
 import type { Topology } from './topology.ts';
 
 /** What an epoch of the group begins with. */
@@ -53,10 +53,10 @@ export interface TargetEpoch {
 interface ValueByPart {
   readonly groupEpoch: GroupEpoch;
   readonly topology: Topology;
-  readonly member: MemberMetadata;
+  readonly member: StreamsMemberMetadata;
   readonly targetEpoch: TargetEpoch;
   readonly target: Tasks;
-  readonly current: MemberAssignment;
+  readonly current: StreamsMemberAssignment;
 }
 
 export type StreamsRecord = KindRecord<'streams', ValueByPart>;
@@ -121,12 +121,12 @@ export function mapOf(pairs: readonly { readonly key: string; readonly value: st
   return new Map(pairs.map(({ key, value }) => [key, value]));
 }
 
-function encodeMember(writer: Writer, member: MemberMetadata): void {
+function encodeMember(writer: Writer, member: StreamsMemberMetadata): void {
   const value = { ...member, userEndpoint: member.endpoint, clientTags: pairsOf(member.tags) };
   encodeStreamsGroupMemberMetadataValue(writer, value, 0);
 }
 
-function decodeMember(reader: Reader): MemberMetadata {
+function decodeMember(reader: Reader): StreamsMemberMetadata {
   const value = decodeStreamsGroupMemberMetadataValue(reader, 0);
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, topologyEpoch, processId } = value;
   const [endpoint, tags] = [value.userEndpoint, mapOf(value.clientTags)];
@@ -134,7 +134,7 @@ function decodeMember(reader: Reader): MemberMetadata {
   return { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, topologyEpoch, processId, endpoint, tags };
 }
 
-function encodeCurrent(writer: Writer, current: MemberAssignment): void {
+function encodeCurrent(writer: Writer, current: StreamsMemberAssignment): void {
   const [assigned, revoking] = [listsOf(current.assigned), listsOf(current.revoking)];
   const withEpochs = (ids: TaskIds) => ({
     ...ids,
@@ -153,14 +153,14 @@ function encodeCurrent(writer: Writer, current: MemberAssignment): void {
   encodeStreamsGroupCurrentMemberAssignmentValue(writer, value, 0);
 }
 
-function decodeCurrent(reader: Reader): MemberAssignment {
+function decodeCurrent(reader: Reader): StreamsMemberAssignment {
   const value = decodeStreamsGroupCurrentMemberAssignmentValue(reader, 0);
   const revoking = {
     activeTasks: value.activeTasksPendingRevocation,
     standbyTasks: value.standbyTasksPendingRevocation,
     warmupTasks: value.warmupTasksPendingRevocation,
   };
-  const since = new Map<Task, number>();
+  const since = new Map<StreamsTask, number>();
   for (const { subtopologyId, partitions, assignmentEpochs } of [...value.activeTasks, ...revoking.activeTasks]) {
     // Release 4.1 recorded no epochs of tasks. The member's epoch stands for them.
     for (const [index, partition] of partitions.entries())

@@ -7,7 +7,7 @@ import { reconcile } from './reconcile.ts';
 import type { ServedStreams } from './served-streams.ts';
 import { awaitRevocation } from './sessions.ts';
 import type { StreamsSettings } from './settings.ts';
-import { isSameMap, subtopologyOf, type Task, type TaskLists } from './tasks.ts';
+import { isSameMap, type StreamsTask, subtopologyOf, type TaskLists } from './tasks.ts';
 import { Stage, type StageFacts } from './warm-up.ts';
 
 /** Takes a member one step towards its tasks in the group's stage. */
@@ -57,7 +57,12 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
  * Whether a task's changelogs may have more records than this. Running tasks do not report their size, but the group's
  * offsets say how many records a task can have read at most.
  */
-function mayHaveMore({ offsets }: GroupContext, { group, view }: ServedStreams, task: Task, records: bigint): boolean {
+function mayHaveMore(
+  { offsets }: GroupContext,
+  { group, view }: ServedStreams,
+  task: StreamsTask,
+  records: bigint,
+): boolean {
   if (view?.layout.kind !== 'ready' || view.layout.tasks.get(subtopologyOf(task))?.isStateful !== true) return false;
   let read = 0n;
   for (const { topic, partitions } of view.partitionsOf([task]))

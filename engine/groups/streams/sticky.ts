@@ -4,7 +4,7 @@
  */
 import type { TaskRange } from './layout.ts';
 import { Lightest } from './lightest.ts';
-import { compareTexts, type Role, type Task, type Tasks, taskOf } from './tasks.ts';
+import { compareTexts, type StreamsTask, type TaskRole, type Tasks, taskOf } from './tasks.ts';
 
 export interface TaskAssignment {
   readonly members: readonly {
@@ -12,7 +12,7 @@ export interface TaskAssignment {
     readonly processId: string;
     readonly assigned: Tasks;
     /** How much state of each task the member has, as a sum of changelog offsets. */
-    readonly offsets: ReadonlyMap<Task, bigint>;
+    readonly offsets: ReadonlyMap<StreamsTask, bigint>;
   }[];
   readonly tasks: ReadonlyMap<string, TaskRange>;
   readonly standbyReplicas: number;
@@ -23,7 +23,7 @@ export type TaskTargets = ReadonlyMap<string, Tasks>;
 
 class Process {
   readonly threads: Thread[] = [];
-  readonly tasks = new Set<Task>();
+  readonly tasks = new Set<StreamsTask>();
   /** Null after a task went to a certain thread. */
   byLoad: Lightest<Thread> | null = null;
 
@@ -34,7 +34,7 @@ class Process {
 
 interface Thread {
   readonly process: Process;
-  readonly tasks: Map<Task, Role>;
+  readonly tasks: Map<StreamsTask, TaskRole>;
   load: number;
 }
 
@@ -68,7 +68,7 @@ export function assignTasks(input: TaskAssignment): TaskTargets {
 }
 
 interface Placed {
-  readonly task: Task;
+  readonly task: StreamsTask;
   readonly partition: number;
   readonly isStateful: boolean;
 }
@@ -76,9 +76,9 @@ interface Placed {
 class Placement {
   private readonly threads = new Map<string, Thread>();
   private readonly processes: Process[];
-  private readonly owners = new Map<Task, Thread>();
+  private readonly owners = new Map<StreamsTask, Thread>();
   /** The threads that have state of a task, the best first. */
-  private readonly copies = new Map<Task, Thread[]>();
+  private readonly copies = new Map<StreamsTask, Thread[]>();
   /** In the order of subtopologies. */
   private readonly tasks: Placed[] = [];
   private readonly standbyReplicas: number;
@@ -87,7 +87,7 @@ class Placement {
 
   constructor({ members, tasks, standbyReplicas }: TaskAssignment) {
     const processes = new Map([...new Set(members.map(({ processId }) => processId))].sort().map(newProcess));
-    const copies: { task: Task; thread: Thread; isKeptUp: boolean; offset: bigint }[] = [];
+    const copies: { task: StreamsTask; thread: Thread; isKeptUp: boolean; offset: bigint }[] = [];
     for (const { id, processId, assigned, offsets } of members.toSorted((a, b) => compareTexts(a.id, b.id))) {
       const thread: Thread = { process: processes.get(processId)!, tasks: new Map(), load: 0 };
       thread.process.threads.push(thread);
@@ -123,9 +123,9 @@ class Placement {
     return new Map(this.threads.entries().map(([id, { tasks }]) => [id, tasks]));
   }
 
-  private placeActive(tasks: readonly Task[]): void {
+  private placeActive(tasks: readonly StreamsTask[]): void {
     const open = new Set(tasks);
-    for (const choose of [(task: Task) => this.owners.get(task), (task: Task) => this.bestCopy(task)]) {
+    for (const choose of [(task: StreamsTask) => this.owners.get(task), (task: StreamsTask) => this.bestCopy(task)]) {
       for (const task of open) {
         const thread = choose(task);
         if (!this.activeShare.hasRoom(thread)) continue;
@@ -137,8 +137,8 @@ class Placement {
     for (const { task } of this.tasks) if (open.has(task)) this.spread(byLoad, task, 'active');
   }
 
-  private placeStandby(tasks: readonly Task[]): void {
-    const open = new Map<Task, number>();
+  private placeStandby(tasks: readonly StreamsTask[]): void {
+    const open = new Map<StreamsTask, number>();
     for (const task of tasks) {
       let left = this.standbyReplicas;
       for (; left > 0; left--) {
@@ -156,7 +156,7 @@ class Placement {
   }
 
   /** A worse copy is chosen only if both its process and its thread have less to do. */
-  private bestCopy(task: Task): Thread | undefined {
+  private bestCopy(task: StreamsTask): Thread | undefined {
     let best: Thread | undefined;
     for (const thread of this.copies.get(task) ?? []) {
       if (thread.process.tasks.has(task)) continue;
@@ -165,13 +165,13 @@ class Placement {
     return best;
   }
 
-  private keep(thread: Thread, task: Task, role: Role): void {
+  private keep(thread: Thread, task: StreamsTask, role: TaskRole): void {
     this.give(thread, task, role);
     thread.process.byLoad = null;
   }
 
   /** Gives a task to the lightest process that does not have it. False: all have it. */
-  private spread(byLoad: Lightest<Process>, task: Task, role: Role): boolean {
+  private spread(byLoad: Lightest<Process>, task: StreamsTask, role: TaskRole): boolean {
     const passed: Process[] = [];
     let process = byLoad.take();
     for (; process?.tasks.has(task) === true; process = byLoad.take()) passed.push(process);
@@ -186,7 +186,7 @@ class Placement {
     return process !== undefined;
   }
 
-  private give(thread: Thread, task: Task, role: Role): void {
+  private give(thread: Thread, task: StreamsTask, role: TaskRole): void {
     thread.tasks.set(task, role);
     thread.load += 1;
     thread.process.tasks.add(task);

@@ -5,21 +5,21 @@ import { streamsLimits } from './limits.ts';
 import { isReconciled, newMember, noAssignment, type StreamsMember } from './member.ts';
 import type { Holders } from './reconcile.ts';
 import type { GroupEpoch, StreamsRecord, TargetEpoch } from './records.ts';
-import { noTasks, type Role, type Task, type Tasks } from './tasks.ts';
+import { noTasks, type StreamsTask, type TaskRole, type Tasks } from './tasks.ts';
 import { inputsOf, type Topology, topologyBytes } from './topology.ts';
 
 /** NotReady: topics are missing, or have the wrong number of partitions. The others are those of consumer groups. */
 type StreamsGroupState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable';
 
 /** What a member last said about its state, as sums of changelog offsets. It is not recorded. */
-export interface Report {
-  readonly offsets: ReadonlyMap<Task, bigint>;
-  readonly endOffsets: ReadonlyMap<Task, bigint>;
+export interface OffsetReport {
+  readonly offsets: ReadonlyMap<StreamsTask, bigint>;
+  readonly endOffsets: ReadonlyMap<StreamsTask, bigint>;
   /** Clients before Kafka 4.4 do not say how far a warm-up task has come. */
   readonly canWarmUp: boolean;
 }
 
-const noReport: Report = { offsets: new Map(), endOffsets: new Map(), canWarmUp: true };
+const noReport: OffsetReport = { offsets: new Map(), endOffsets: new Map(), canWarmUp: true };
 
 const firstEpoch: GroupEpoch = {
   epoch: 1,
@@ -41,7 +41,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
   readers: ReadonlyMap<string, string> = new Map();
   readonly members = new Map<string, StreamsMember>();
   private readonly targets = new Map<string, Tasks>();
-  private readonly reports = new Map<string, Report>();
+  private readonly reports = new Map<string, OffsetReport>();
   private readonly instances = new Map<string, string>();
   /** These count, because in a compacted log the record of a task's next owner may come first. */
   private readonly activeTasks = new Counts();
@@ -80,15 +80,15 @@ export class StreamsGroup extends RecordedGroup implements Holders {
     return this.targets.get(memberId) ?? noTasks;
   }
 
-  reportOf(memberId: string): Report {
+  reportOf(memberId: string): OffsetReport {
     return this.reports.get(memberId) ?? noReport;
   }
 
-  isActive(task: Task): boolean {
+  isActive(task: StreamsTask): boolean {
     return this.activeTasks.of(task) > 0;
   }
 
-  isOnProcess(task: Task, role: Role, processId: string): boolean {
+  isOnProcess(task: StreamsTask, role: TaskRole, processId: string): boolean {
     return (this.processes.get(processId)?.of(`${role} ${task}`) ?? 0) > 0;
   }
 
@@ -124,7 +124,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
     this.countState();
   }
 
-  setReport(id: string, report: Report | undefined): void {
+  setReport(id: string, report: OffsetReport | undefined): void {
     const before = this.reports.get(id);
     if (report === undefined) this.reports.delete(id);
     else this.reports.set(id, report);
@@ -207,7 +207,7 @@ function memberBytes(member: StreamsMember): number {
   return bytes;
 }
 
-export function reportBytes(report: Report | undefined): number {
+export function reportBytes(report: OffsetReport | undefined): number {
   let bytes = 0;
   for (const offsets of report === undefined ? [] : [report.offsets, report.endOffsets])
     for (const task of offsets.keys()) bytes += streamsLimits.taskBytes + task.length;

@@ -35,7 +35,7 @@ export interface TasksAssigned {
 /** The timer belongs to the group, and no member has an empty id. */
 const initialDelay = ['', 'initial delay'] as const;
 
-export function isInInitialDelay(served: ServedStreams): boolean {
+function isInInitialDelay(served: ServedStreams): boolean {
   return (served.knownTimer(...initialDelay)?.index ?? -1) !== -1;
 }
 

@@ -9,13 +9,13 @@ import type { StreamsMember } from './member.ts';
 import type { TargetEpoch } from './records.ts';
 import type { StreamsSettings } from './settings.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import type { Role, Task, Tasks } from './tasks.ts';
+import type { StreamsTask, TaskRole, Tasks } from './tasks.ts';
 
 /** What a stage depends on besides the group. */
 export interface StageFacts {
   readonly settings: Pick<StreamsSettings, 'warmupReplicas' | 'acceptableRecoveryLag' | 'taskOffsetIntervalMs'>;
   /** Whether it takes long to build the task's state from nothing. */
-  isLarge(task: Task): boolean;
+  isLarge(task: StreamsTask): boolean;
   /** Monotonic. */
   readonly nowMs: number;
 }
@@ -29,7 +29,7 @@ interface Progress {
 }
 
 interface Move {
-  readonly task: Task;
+  readonly task: StreamsTask;
   readonly from: StreamsMember;
   readonly to: StreamsMember;
 }
@@ -42,9 +42,9 @@ export class Stage {
   private readonly group: StreamsGroup;
   private readonly warmupReplicas: number;
   /** The tasks of members for which the stage is not their target. */
-  private readonly tasks = new Map<string, Map<Task, Role>>();
+  private readonly tasks = new Map<string, Map<StreamsTask, TaskRole>>();
   /** Copies that are being built, also those that took too long. */
-  private readonly progress = new Map<Task, Progress>();
+  private readonly progress = new Map<StreamsTask, Progress>();
 
   constructor(group: StreamsGroup, facts: StageFacts, last: Stage | null) {
     this.group = group;
@@ -105,24 +105,24 @@ export class Stage {
     return null;
   }
 
-  private edit(memberId: string): Map<Task, Role> {
+  private edit(memberId: string): Map<StreamsTask, TaskRole> {
     if (!this.tasks.has(memberId)) this.tasks.set(memberId, new Map(this.group.targetOf(memberId)));
     return this.tasks.get(memberId)!;
   }
 
   /** Null if the member has no copy of the task, or does not know its lag. */
-  private lagOf({ id, assigned }: StreamsMember, task: Task): bigint | null {
+  private lagOf({ id, assigned }: StreamsMember, task: StreamsTask): bigint | null {
     const { offsets, endOffsets } = this.group.reportOf(id);
     const [offset = unknownOffset, end = unknownOffset] = [offsets.get(task), endOffsets.get(task)];
     return !assigned.has(task) || offset === unknownOffset || end === unknownOffset ? null : end - offset;
   }
 
-  private isWarm(member: StreamsMember, task: Task, { settings }: StageFacts): boolean {
+  private isWarm(member: StreamsMember, task: StreamsTask, { settings }: StageFacts): boolean {
     const lag = this.lagOf(member, task);
     return lag !== null && lag <= settings.acceptableRecoveryLag;
   }
 
-  private isOverdue(task: Task, { settings, nowMs }: StageFacts): boolean {
+  private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
     const patienceMs = Math.max(streamsLimits.warmUpPatienceMs, 3 * settings.taskOffsetIntervalMs);
     return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= patienceMs;
   }
@@ -130,7 +130,7 @@ export class Stage {
 
 /** Tasks that run on one process and have their target on another, which could build a copy first. */
 function movesOf(group: StreamsGroup): Move[] {
-  const owners = new Map<Task, StreamsMember>();
+  const owners = new Map<StreamsTask, StreamsMember>();
   for (const member of group.members.values()) {
     if (member.epoch === restartingEpoch) continue;
     for (const [task, role] of member.assigned) if (role === 'active') owners.set(task, member);

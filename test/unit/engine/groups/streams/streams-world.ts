@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { decodeGroupRecord, encodeGroupRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
 import { assignTasks } from '#engine/groups/streams/sticky.ts';
-import { inRole, partitionOf, subtopologyOf, type Task } from '#engine/groups/streams/tasks.ts';
+import { inRole, partitionOf, type StreamsTask, subtopologyOf } from '#engine/groups/streams/tasks.ts';
 import type { GroupEffect } from '#engine/groups/types.ts';
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { parseValues } from '#engine/metadata/config/values.ts';
@@ -187,7 +187,7 @@ export class StreamsWorld {
 }
 
 /** What a thread reports for copies of tasks that lag by so many records. */
-export function lagging(lag: number, ...tasks: Task[]): Beat {
+export function lagging(lag: number, ...tasks: StreamsTask[]): Beat {
   const at = (offset: bigint) =>
     tasks.map((task) => ({ subtopologyId: subtopologyOf(task), partition: partitionOf(task), offset }));
   return { taskOffsets: at(1_000_000n - BigInt(lag)), taskEndOffsets: at(1_000_000n) };

@@ -55,11 +55,15 @@ async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Ne
   const { startWith } = work.flags;
   if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} runs already.`);
   else if (startWith === undefined) await startHere(work, id, [file]);
-  else await runShell(work, startWith, id, 'localhost');
+  else await runShell(work, startWith, id, hostOfOwn(config));
   if (!config.isController) return;
   const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
   await giveVote(work, id, own!.meta!.directoryId, config.originals);
   work.say(`Node ${id} votes.`);
+}
+
+function hostOfOwn({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
+  return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
 }
 
 /** @param fill null leaves the partitions where they are. */

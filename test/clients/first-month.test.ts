@@ -2,10 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable, Writable } from 'node:stream';
 import { after, test } from 'node:test';
-import { runCommand } from '../../cli/kit/run-command.ts';
-import { run } from '../../cli/millrace.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
@@ -15,11 +12,13 @@ import { alterReassignments, listReassignments } from '../../client/reassignment
 import { informed } from '../support/clients/quorum-calls.ts';
 import { isRunning, pidOf } from '../support/nodes/daemon.ts';
 import { eventually, until } from '../support/nodes/until.ts';
-import { SteadyWriter } from './first-month/steady-writer.ts';
-import { type PageHost, TypedPage } from './first-month/typed-page.ts';
+import { SteadyWriter } from '../support/clients/steady-writer.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { type PageHost, TypedPage } from './first-month-page.ts';
 
 const page = await TypedPage.open();
 const [first, second, third, fourth] = page.hosts;
+const millrace = new MillraceHere(page.bootstrap);
 const three = [first, second, third];
 const orders = { type: resourceType.topic, name: 'orders' };
 let client: Client;
@@ -40,25 +39,6 @@ function step(title: string, work: () => Promise<void>): void {
     await work();
     hasFailed = false;
   });
-}
-
-/** `millrace` in this process, which is much cheaper than in one of its own. */
-function begin(line: string) {
-  const printed = { text: '' };
-  const out = new Writable({
-    write(chunk, _encoding, done) {
-      printed.text += chunk;
-      done();
-    },
-  });
-  const streams = { stdin: Readable.from([]), stdout: out, stderr: out };
-  return { printed, ended: runCommand(run, [...line.split(' '), '--server', page.bootstrap], streams) };
-}
-
-async function millrace(line: string, status = 0): Promise<string> {
-  const { printed, ended } = begin(line);
-  assert.equal(await ended, status, printed.text);
-  return printed.text;
 }
 
 async function allInformed(): Promise<void> {
@@ -123,19 +103,19 @@ step('week 2: a node restarts, and is in sync and leads when the command ends', 
 });
 
 step('what would do harm is refused before anything changes', async () => {
-  assert.match(await millrace(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
-  assert.match(await millrace('node drain 9', 1), /The cluster has no node 9/);
-  assert.match(await millrace(`node restart ${first.id}`, 1), /Say how it stops and starts/);
-  assert.match(await millrace('node restart', 1), /Name the nodes to restart/);
+  assert.match(await millrace.run(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
+  assert.match(await millrace.run('node drain 9', 1), /The cluster has no node 9/);
+  assert.match(await millrace.run(`node restart ${first.id}`, 1), /Say how it stops and starts/);
+  assert.match(await millrace.run('node restart', 1), /Name the nodes to restart/);
   const twin = join(fourth.home, 'twin.properties');
   writeFileSync(twin, readFileSync(join(third.home, 'server.properties'), 'utf8').replace(third.data, fourth.data));
-  assert.match(await millrace(`node add ${twin}`, 1), /The cluster has a node \d+ already/);
-  assert.match(await millrace(`node replace ${twin}`, 1), /still runs/);
+  assert.match(await millrace.run(`node add ${twin}`, 1), /The cluster has a node \d+ already/);
+  assert.match(await millrace.run(`node replace ${twin}`, 1), /still runs/);
   assert.deepEqual(readdirSync(fourth.data), []);
   await client.admin.createTopic({ name: 'single', partitions: 3, replicationFactor: 1 });
   await allInformed();
   assert.match(
-    await millrace('node restart --all --stop-with false --start-with false', 1),
+    await millrace.run('node restart --all --stop-with false --start-with false', 1),
     /no replica can be spared in 1 partition \(single-/,
   );
   await client.admin.deleteTopic('single');
@@ -160,7 +140,7 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   await allInformed();
   const drain = `node drain ${fourth.id} --sample 0 --throttle`;
   const isMoving = async () => (await listReassignments(client)).keys().some((name) => name.startsWith('orders'));
-  const { printed, ended } = begin(`${drain} 1kB`);
+  const { printed, ended } = millrace.begin(`${drain} 1kB`);
   await until(isMoving, 'the drain has begun');
   process.emit('SIGINT', 'SIGINT');
   assert.equal(await ended, 1);
@@ -172,7 +152,7 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   process.kill(Number(readFileSync(join(first.home, 'drain.pid'), 'utf8')), 'SIGKILL');
   await killed;
   assert.equal((await throttles()).length, 4);
-  assert.match(await millrace(`${drain} 50MB`), /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/);
+  assert.match(await millrace.run(`${drain} 50MB`), /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/);
   assert.deepEqual([await throttles(), await replicasOn(fourth)], [[own], 0]);
 });
 
@@ -180,21 +160,21 @@ step(
   'a drained broker stays empty until it is added again, and then auto fills it and evens out the leaders',
   async () => {
     assert.deepEqual(
-      JSON.parse(await millrace('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
+      JSON.parse(await millrace.run('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
       0,
     );
-    assert.match(await millrace(`node add ${fourth.id} --no-fill`), /Opening broker/);
+    assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Opening broker/);
     const replicas = three.map(({ id }) => id);
     await alterReassignments(
       client,
       Array.from({ length: 12 }, (_, partition) => ({ topic: 'orders', partition, replicas })),
       false,
     );
-    const { printed, ended } = begin('balance auto --every 1 --sample 0');
+    const { printed, ended } = millrace.begin('balance auto --every 1 --sample 0');
     await until(() => /done, [\s\S]*Nothing to move/.test(printed.text), 'auto has balanced the cluster');
     process.emit('SIGTERM', 'SIGTERM');
     assert.equal(await ended, 0);
-    const { brokers, partitions } = JSON.parse(await millrace('balance plan --sample 0 --format json'));
+    const { brokers, partitions } = JSON.parse(await millrace.run('balance plan --sample 0 --format json'));
     const counts = brokers.map(({ before }: { before: Record<string, number> }) => [
       Math.abs(before.replicas - 12) <= 1,
       before.leaders,
@@ -208,14 +188,14 @@ step('week 3: the broker leaves', async () => {
   await until(() => !isRunning(pidOf(fourth.home, fourth.id)!), 'its process has ended');
   await page.kill(fourth);
   assert.equal(await replicasOn(fourth), 0);
-  assert.match(await millrace(`node drain ${fourth.id}`, 1), /The cluster has no node/);
+  assert.match(await millrace.run(`node drain ${fourth.id}`, 1), /The cluster has no node/);
 });
 
 step('week 4: while a node is dead no other may restart; it comes back with its partitions and its vote', async () => {
   await page.loseDisk(third);
   await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
   await allInformed();
-  const refusal = await millrace(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
+  const refusal = await millrace.run(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
   assert.match(refusal, /Gave up .* can stop: too few other replicas are in sync/);
   await writer.goesOn(12);
   assert.match(await page.next(), /Taking the vote from[\s\S]*Giving node \d+ a vote[\s\S]*is back/);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
 import type { Producer } from '../../../client/producer.ts';
-import { until } from '../../support/nodes/until.ts';
+import { until } from '../nodes/until.ts';
 
 const pauseMs = 100;
 

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isRunning, pidOf } from '../../support/nodes/daemon.ts';
-import { freePorts } from '../../support/nodes/free-port.ts';
-import { type CommandResult, runCommand } from '../../support/nodes/run-command.ts';
-import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { until } from '../../support/nodes/until.ts';
+import { isRunning, pidOf } from '../support/nodes/daemon.ts';
+import { freePorts } from '../support/nodes/free-port.ts';
+import { type CommandResult, runCommand } from '../support/nodes/run-command.ts';
+import { makeTempDir } from '../support/nodes/temp-dir.ts';
+import { until } from '../support/nodes/until.ts';
 
-const root = join(import.meta.dirname, '../../..');
+const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/first-month.md'), 'utf8');
 /** No other test's nodes have these ids, or a stop by id would stop them too. */
 const firstNodeId = 74_101;

@@ -1,0 +1,34 @@
+/** The command `millrace` in the test's process, which is much cheaper than in one of its own. */
+import assert from 'node:assert/strict';
+import { Readable, Writable } from 'node:stream';
+import { runCommand } from '../../../cli/kit/run-command.ts';
+import { run } from '../../../cli/millrace.ts';
+
+export class MillraceHere {
+  private readonly server: string;
+
+  constructor(server: string) {
+    this.server = server;
+  }
+
+  /** `printed` grows while it runs, with both of its streams. Words in single quotes stay together. */
+  begin(line: string): { readonly printed: { text: string }; readonly ended: Promise<number> } {
+    const printed = { text: '' };
+    const out = new Writable({
+      write(chunk, _encoding, done) {
+        printed.text += chunk;
+        done();
+      },
+    });
+    const words = line.match(/'[^']*'|\S+/g)!.map((word) => word.replaceAll("'", ''));
+    const streams = { stdin: Readable.from([]), stdout: out, stderr: out };
+    return { printed, ended: runCommand(run, [...words, '--server', this.server], streams) };
+  }
+
+  /** What it printed, if it ends with this status. */
+  async run(line: string, status = 0): Promise<string> {
+    const { printed, ended } = this.begin(line);
+    assert.equal(await ended, status, printed.text);
+    return printed.text;
+  }
+}

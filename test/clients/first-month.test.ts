@@ -1,6 +1,6 @@
 /** docs/first-month.md as it is typed, under load. Between its steps, the same cluster meets the rest of `balance` and `node`. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { alterConfigs } from '../../client/alter-configs.ts';
@@ -9,11 +9,11 @@ import { describeConfigs, resourceType } from '../../client/describe-configs.ts'
 import { groupOffsets } from '../../client/groups.ts';
 import { describeMembers } from '../../client/quorum.ts';
 import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
+import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { isRunning, pidOf } from '../support/nodes/daemon.ts';
 import { eventually, until } from '../support/nodes/until.ts';
-import { SteadyWriter } from '../support/clients/steady-writer.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { type PageHost, TypedPage } from './first-month-page.ts';
 
 const page = await TypedPage.open();
@@ -95,6 +95,11 @@ step('day 2: a topic is declared and used', async () => {
   writer = new SteadyWriter(client, 'orders', 12);
 });
 
+step('week 1: dashboards, top and a bundle', async () => {
+  assert.match(await page.next(), /orders/);
+  assert.ok(readdirSync(join(first.home, 'monitoring')).length > 1 && existsSync(join(first.home, 'bundle.tar.gz')));
+});
+
 step('week 2: a node restarts, and is in sync and leads when the command ends', async () => {
   const before = pidOf(second.home, second.id)!;
   assert.match(await page.next(), /Stopping node[\s\S]*Starting node[\s\S]*is back/);
@@ -152,7 +157,10 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   process.kill(Number(readFileSync(join(first.home, 'drain.pid'), 'utf8')), 'SIGKILL');
   await killed;
   assert.equal((await throttles()).length, 4);
-  assert.match(await millrace.run(`${drain} 50MB`), /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/);
+  assert.match(
+    await millrace.run(`${drain} 50MB`),
+    /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/,
+  );
   assert.deepEqual([await throttles(), await replicasOn(fourth)], [[own], 0]);
 });
 

@@ -56,18 +56,27 @@ async function voterIds(client: Client): Promise<number[]> {
 test("Apache Kafka's brokers are measured, throttled, filled and drained", async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = { 'replica.fetch.max.bytes': '20000', 'offsets.topic.replication.factor': '1' };
-  const members = [{ id: 1, of: 'apache', properties }, { id: 2, of: 'apache', roles: 'broker', properties }] as const;
+  const members = [
+    { id: 1, of: 'apache', properties },
+    { id: 2, of: 'apache', roles: 'broker', properties },
+  ] as const;
   const cluster = await TestCluster.start(members, t);
   const { stopWith } = supervise(t, cluster);
   const millrace = new MillraceHere(cluster.bootstrap(1));
   await using client = await connect({ bootstrap: cluster.bootstrap(1) });
   await until(async () => (await client.admin.nodes()).length === 2);
   await client.admin.createTopic({ name: 'orders', partitions: 4, replicationFactor: 1 });
-  await alterReassignments(client, [0, 1, 2, 3].map((partition) => ({ topic: 'orders', partition, replicas: [1] })), true);
+  await alterReassignments(
+    client,
+    [0, 1, 2, 3].map((partition) => ({ topic: 'orders', partition, replicas: [1] })),
+    true,
+  );
   await until(async () => (await listReassignments(client)).size === 0);
   await using producer = client.producer({ batchBytes: 2000 });
   const value = 'x'.repeat(1000);
-  await Promise.all(Array.from({ length: 2000 }, (_, at) => producer.send({ topic: 'orders', partition: at % 4, value })));
+  await Promise.all(
+    Array.from({ length: 2000 }, (_, at) => producer.send({ topic: 'orders', partition: at % 4, value })),
+  );
   const writer = new SteadyWriter(client, 'orders', 4);
   await millrace.run('consume orders --group billing');
   await using reader = client.reader({ group: 'billing', topics: ['orders'], autoCommitMs: null });
@@ -85,11 +94,20 @@ test("Apache Kafka's brokers are measured, throttled, filled and drained", async
   await millrace.run('balance run --sample 0');
   await cluster.informed();
   assert.ok((await client.admin.topic('orders')).partitions.some(({ leader }) => leader === 2));
-  assert.match(await millrace.run('node drain 2 --sample 0'), /Cordoning broker 2, so that it gets no new replicas.\n\d+ moves/);
+  assert.match(
+    await millrace.run('node drain 2 --sample 0'),
+    /Cordoning broker 2, so that it gets no new replicas.\n\d+ moves/,
+  );
   assert.match(await millrace.run('node add 2 --sample 0'), /Opening broker 2[\s\S]*to broker 2/);
   assert.match(await millrace.run(`node drain 2 --sample 0 --remove ${stopWith}`), /has left the cluster/);
-  const configs = await describeConfigs(client, [{ type: resourceType.topic, name: 'orders' }, { type: resourceType.broker, name: '' }]);
-  assert.deepEqual(configs.flat().filter(({ name, value }) => name.includes('throttled') && value), []);
+  const configs = await describeConfigs(client, [
+    { type: resourceType.topic, name: 'orders' },
+    { type: resourceType.broker, name: '' },
+  ]);
+  assert.deepEqual(
+    configs.flat().filter(({ name, value }) => name.includes('throttled') && value),
+    [],
+  );
   await assertAllThere(millrace, writer);
 });
 
@@ -103,11 +121,16 @@ test('under a supervisor, voters restart in turn, are replaced, and leave dead o
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
-  const active = (await describeMembers((key, request) => client.call(key, request))).find(({ role }) => role === 'active')!.id;
+  const active = (await describeMembers((key, request) => client.call(key, request))).find(
+    ({ role }) => role === 'active',
+  )!.id;
 
   await millrace.run(`node restart --all ${stopWith} ${startWith}`);
   const order = [...[1, 2, 3, 4, 5].filter((id) => id !== active), active];
-  assert.deepEqual(done, order.flatMap((id) => [`stop ${id}`, `start ${id}`]));
+  assert.deepEqual(
+    done,
+    order.flatMap((id) => [`stop ${id}`, `start ${id}`]),
+  );
 
   await client.admin.createTopic({ name: 'single', partitions: 4, replicationFactor: 1 });
   await cluster.informed();
@@ -116,18 +139,27 @@ test('under a supervisor, voters restart in turn, are replaced, and leave dead o
   rmSync(lost.directory, { recursive: true });
   await until(async () => !(await client.admin.nodes()).includes(3));
   await cluster.informed();
-  assert.match(await millrace.run(`node replace ${lost.file}`, 1), /No broker that is up has all records of 1 partition \(single-/);
-  t.diagnostic(await millrace.run(`node replace ${lost.file} --force ${startWith}`));
+  assert.match(
+    await millrace.run(`node replace ${lost.file}`, 1),
+    /No broker that is up has all records of 1 partition \(single-/,
+  );
+  assert.match(
+    await millrace.run(`node replace ${lost.file} --force ${startWith}`),
+    /Node 3 votes[\s\S]*Node 3 is back/,
+  );
   await client.admin.deleteTopic('single');
 
   await cluster.node(4).kill();
   await until(async () => !(await client.admin.nodes()).includes(4));
   await cluster.informed();
-  t.diagnostic(await millrace.run('node drain 4 --remove --sample 0'));
-  t.diagnostic(await millrace.run(`node drain 5 --remove ${stopWith}`));
+  await millrace.run('node drain 4 --remove --sample 0');
+  await millrace.run(`node drain 5 --remove ${stopWith}`);
   assert.deepEqual(await voterIds(client), [1, 2, 3]);
   await cluster.informed();
   const { partitions } = await client.admin.topic('orders');
-  assert.deepEqual(partitions.map(({ inSyncReplicas }) => inSyncReplicas.toSorted()), Array(8).fill([1, 2, 3]));
+  assert.deepEqual(
+    partitions.map(({ inSyncReplicas }) => inSyncReplicas.toSorted()),
+    Array(8).fill([1, 2, 3]),
+  );
   await assertAllThere(millrace, writer);
 });

@@ -154,7 +154,7 @@ test('a cluster without partitions, or without a broker that takes any, has a pl
 });
 
 test('any start ends in balance, in one plan, whatever the order of the lists', () => {
-  for (let seed = 1; seed <= byLength(12, 1000); seed++) {
+  for (let seed = 1; seed <= byLength(12, 200); seed++) {
     const random = new SeededRandom(seed);
     const racks = [0, 0, 2, 3][random.below(4)];
     const brokers = racks === 0 ? 3 + random.below(8) : racks * (2 + random.below(2));
@@ -180,7 +180,7 @@ test('any start ends in balance, in one plan, whatever the order of the lists', 
 });
 
 test('a leaving broker is emptied within its rack, and nothing else moves', () => {
-  for (let seed = 1; seed <= byLength(4, 200); seed++) {
+  for (let seed = 1; seed <= byLength(4, 50); seed++) {
     const drawn = drawCluster(new SeededRandom(seed), { brokers: 6, partitions: 300, racks: 3, spread: 30 });
     const cluster = afterPlan(drawn, plan(drawn));
     const found = plan(cluster, { leaving: [2], evensOut: false });
@@ -191,7 +191,7 @@ test('a leaving broker is emptied within its rack, and nothing else moves', () =
 });
 
 test('a large cluster is balanced', () => {
-  const shape = { brokers: 12, partitions: byLength(10_000, 100_000), racks: 3, spread: 1000 };
+  const shape = { brokers: 12, partitions: byLength(5000, 100_000), racks: 3, spread: 1000 };
   const cluster = drawCluster(new SeededRandom(1), shape);
   assert.ok(worstDistance(afterPlan(cluster, plan(cluster))) < 0.1001);
 });

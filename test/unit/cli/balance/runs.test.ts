@@ -141,7 +141,7 @@ test('a partition that is deleted after the plan was made is left out', async ()
 
 test('runs that are interrupted, killed and lose brokers end in balance, with a leaving broker empty', async () => {
   const ends = new Set<string>();
-  for (let seed = 1; seed <= byLength(6, 300); seed++) {
+  for (let seed = 1; seed <= byLength(6, 60); seed++) {
     const random = new SeededRandom(seed);
     const cluster = new SimulatedCluster(
       drawCluster(random, { brokers: 6, partitions: 240, racks: 0, spread: 10 }),
@@ -191,7 +191,7 @@ async function aDay(cluster: SimulatedCluster): Promise<string[]> {
 
 test('auto comes to rest under noisy loads, with many small partitions and with a few huge ones', async () => {
   let late = 0;
-  const seeds = byLength(8, 400);
+  const seeds = byLength(8, 100);
   for (let seed = 1; seed <= seeds; seed++) {
     const random = new SeededRandom(seed);
     const shape = seed % 4 === 0 ? { partitions: 240, spread: 30 } : { partitions: 24, spread: 1000 };

@@ -57,7 +57,7 @@ export interface ServiceParts {
 
 /** Makes the handlers' services out of a shard's parts. */
 export function shardServices(parts: ServiceParts): BrokerServices {
-  const { environment, metadata, config, forwarder, questions } = parts;
+  const { environment, metadata, config } = parts;
   const { directories, volumeSpace, clientLog: logger } = environment;
   const { nodeId, shards } = parts.start;
   const fail = (request: Request, error: unknown): void => {
@@ -85,6 +85,39 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     cluster: () => parts.cluster(),
     config: () => config.effective,
     topicOverrides: (row) => environment.decodeOverrides(metadata.topics.configOf(row)),
+    ...callsOfController(parts, fail),
+    ...questionsToOwners(parts),
+    logDirectories: (answered) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, answered),
+    isOffline: (row) => {
+      const index = metadata.runtime.logDirectory(row);
+      return index === lostDirectory || directories[index]?.disk.isOnline() === false;
+    },
+    resourceConfigs: (type) => parts.resourceConfigs.ofType(type),
+    authorizer: parts.access.authorizer,
+    quotas: parts.access.quotas,
+    producerIds: createProducerIds(parts),
+    fail,
+    shareState: parts.shareState,
+    callBroker: (node, codecs, request, answered) => {
+      if (parts.calls === undefined) answered(null);
+      else parts.calls.call(node, codecs, request, answered);
+    },
+    sharedMs: environment.sharedMs,
+    patterns: environment.patterns ?? noPatterns,
+    ...authentication({
+      ...{ clock: environment.clock, logger, digests: environment.digests, tokenChecker: environment.tokenChecker },
+      credentials: parts.credentials,
+      config: () => config.effective,
+      count: (result) => parts.metrics.add(result, 1),
+    }),
+  };
+}
+
+function callsOfController(
+  { environment, config, forwarder }: ServiceParts,
+  fail: BrokerServices['fail'],
+): Pick<BrokerServices, 'forward' | 'createTopics' | 'createTopicsAs' | 'createInternalTopic'> {
+  return {
     forward: (request, answered, body) => forwarder.forward(request, answered, body),
     createTopics: (names, request, created) => {
       const { fixed } = config.effective;
@@ -99,19 +132,16 @@ export function shardServices(parts: ServiceParts): BrokerServices {
         .catch(failed)
         .then((response) => created(response.topics));
     },
-    logDirectories: (answered) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, answered),
-    isOffline: (row) => {
-      const index = metadata.runtime.logDirectory(row);
-      return index === lostDirectory || directories[index]?.disk.isOnline() === false;
-    },
-    resourceConfigs: (type) => parts.resourceConfigs.ofType(type),
-    authorizer: parts.access.authorizer,
-    quotas: parts.access.quotas,
-    producerIds: createProducerIds(parts),
-    fail,
     createInternalTopic: (topic, request, created) => {
       createInternalTopic(topic, forwarder).then(created, (error: unknown) => fail(request, error));
     },
+  };
+}
+
+function questionsToOwners({
+  questions,
+}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
+  return {
     askPartition: (owner, question, answered) => {
       questions.ask(owner, question, answered);
     },
@@ -124,19 +154,6 @@ export function shardServices(parts: ServiceParts): BrokerServices {
       const question: MarkerQuestion = { kind: 'markers', items };
       questions.ask(owner, question, (codes) => answered(codes as readonly number[] | undefined));
     },
-    shareState: parts.shareState,
-    callBroker: (node, codecs, request, answered) => {
-      if (parts.calls === undefined) answered(null);
-      else parts.calls.call(node, codecs, request, answered);
-    },
-    sharedMs: environment.sharedMs,
-    patterns: environment.patterns ?? noPatterns,
-    ...authentication({
-      ...{ clock: environment.clock, logger, digests: environment.digests, tokenChecker: environment.tokenChecker },
-      credentials: parts.credentials,
-      config: () => config.effective,
-      count: (result) => parts.metrics.add(result, 1),
-    }),
   };
 }
 

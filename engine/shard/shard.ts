@@ -9,17 +9,14 @@ import type { BrokerServices } from '../broker/services.ts';
 import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
 import type { ConnectionAdmission, Connections } from '../connections/connections.ts';
 import type { MovedConnection } from '../connections/moved-connection.ts';
-import { LoadedIndexes } from '../log/loaded-indexes.ts';
-import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
-import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
 import type { ShareQuestion } from '../protocol/share-calls.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
-import { ShardReplicas } from '../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Arena } from '../ring/arena.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { CredentialTable } from '../security/sasl/credential-table.ts';
@@ -37,12 +34,12 @@ import { ShardTopics } from './groups/shard-topics.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
-import { moveBounds } from './partitions/move-bounds.ts';
 import { answerPartitionQuestion } from './partitions/partition-questions.ts';
 import { PartitionUpkeep } from './partitions/partition-upkeep.ts';
 import { Questions } from './partitions/questions.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
+import { shardReplicas } from './replica-wiring.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
 import { ShardAccess } from './shard-access.ts';
 import { ShardConfig } from './shard-config.ts';
@@ -165,22 +162,7 @@ export class Shard {
     this.watch = new ShardWatch(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
     this.connections = this.createConnections(ingress, requestTurn);
-    const sleeper = new Sleeper(memory.mesh.doorbells, memory.mesh.self, requestTurn);
-    this.turn = new Turn(
-      this.mesh,
-      sleeper,
-      environment.defer,
-      [
-        () => this.submit(),
-        () => this.connections.flush(),
-        () => waiters.retry(),
-        () => this.submit(),
-        () => this.connections.flush(),
-        () => this.fetch.tellGuests(),
-      ],
-      environment.fatal,
-      this.pulse,
-    );
+    this.turn = this.createTurn(requestTurn);
     this.turn.request();
   }
 
@@ -294,6 +276,20 @@ export class Shard {
     return new CheckpointRequests(() => askForCheckpoints(which));
   }
 
+  private createTurn(requestTurn: () => void): Turn {
+    const { doorbells, self } = this.start.memory.mesh;
+    const { defer, fatal } = this.environment;
+    const steps = [
+      () => this.submit(),
+      () => this.connections.flush(),
+      () => this.waiters.retry(),
+      () => this.submit(),
+      () => this.connections.flush(),
+      () => this.fetch.tellGuests(),
+    ];
+    return new Turn(this.mesh, new Sleeper(doorbells, self, requestTurn), defer, steps, fatal, this.pulse);
+  }
+
   private createMesh(): Mesh {
     const { memory } = this.start;
     const { codec } = this.environment;
@@ -315,47 +311,14 @@ export class Shard {
   }
 
   private createReplicas(): ShardReplicas {
-    const { clock, random, logger, clientLog, checksum, compression, jobs, directories } = this.environment;
-    const { recordWalk = plainRecordWalk } = this.environment;
-    return new ShardReplicas({
-      nodeId: this.start.nodeId,
-      shard: this.mesh.self,
-      shards: this.start.shards,
-      metadata: this.metadata,
-      environment: {
-        clock,
-        random,
-        logger,
-        checksum,
-        compression,
-        loadedIndexes: new LoadedIndexes(),
-        flushed: (ms) => this.metrics.countFlush(ms),
-      },
-      directories,
-      ...(this.replication.fetchers === undefined ? {} : { followers: this.replication.fetchers }),
-      host: {
-        replication: this.replication.host,
-        moves: moveBounds(this.start, this.mesh.self, this.config, directories.length, () => this.cluster),
-        clock,
-        sharedMs: this.environment.sharedMs,
-        checksum,
-        compression,
-        recordWalk,
-        logger,
-        clientLog,
-        jobs,
-        deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
-        settingsOf: (row) => this.config.topicSettings(row),
-        needsSubmit: (submittable) => {
-          this.dirty.push(submittable);
-          this.turn.request();
-        },
-        fileDeleteDelayMs: () => this.config.number('log.segment.delete.delay.ms'),
-        writeCheckpoints: (which, done) => this.checkpoints[which].write(done),
-        logLost: (row) => this.environment.logLost?.(row),
-        isCordoned: (root) => isCordoned(this.config.effective.values, root),
-        countAppended: (topicRow, generation, bytes, records) =>
-          this.metrics.countAppended(topicRow, generation, bytes, records),
+    const { start, environment, metadata, config, metrics, replication, checkpoints } = this;
+    return shardReplicas({
+      ...{ start, environment, metadata, config, metrics, replication, checkpoints },
+      cluster: () => this.cluster,
+      deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
+      needsSubmit: (submittable) => {
+        this.dirty.push(submittable);
+        this.turn.request();
       },
     });
   }

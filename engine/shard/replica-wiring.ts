@@ -1,0 +1,73 @@
+import { LoadedIndexes } from '../log/loaded-indexes.ts';
+import { plainRecordWalk } from '../log/validation/walk-records.ts';
+import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import { isCordoned } from '../metadata/config/cordoned.ts';
+import type { ClusterView } from '../metadata/delta.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import type { CheckpointFiles, DeadLetterSink } from '../replica/host.ts';
+import { ShardReplicas } from '../replica/shard-replicas.ts';
+import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
+import { moveBounds } from './partitions/move-bounds.ts';
+import type { ShardReplication } from './partitions/shard-replication.ts';
+import type { ShardConfig } from './shard-config.ts';
+import type { ShardEnvironment, ShardStart } from './shard-start.ts';
+
+/** The parts of a shard that its replicas use. */
+export interface ReplicaParts {
+  readonly start: ShardStart;
+  readonly environment: ShardEnvironment;
+  readonly metadata: SharedMetadata;
+  readonly config: ShardConfig;
+  readonly metrics: Metrics;
+  readonly replication: ShardReplication;
+  readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
+  readonly deadLetters: DeadLetterSink;
+  readonly cluster: () => ClusterView;
+  /** Has appends submitted at the end of this turn. */
+  readonly needsSubmit: (submittable: { submit(): void }) => void;
+}
+
+export function shardReplicas(parts: ReplicaParts): ShardReplicas {
+  const { start, environment, metadata, config, metrics, replication, checkpoints } = parts;
+  const { self } = start.memory.mesh;
+  const { clock, random, logger, clientLog, checksum, compression, jobs, directories } = environment;
+  const { recordWalk = plainRecordWalk } = environment;
+  return new ShardReplicas({
+    nodeId: start.nodeId,
+    shard: self,
+    shards: start.shards,
+    metadata,
+    environment: {
+      clock,
+      random,
+      logger,
+      checksum,
+      compression,
+      loadedIndexes: new LoadedIndexes(),
+      flushed: (ms) => metrics.countFlush(ms),
+    },
+    directories,
+    ...(replication.fetchers === undefined ? {} : { followers: replication.fetchers }),
+    host: {
+      replication: replication.host,
+      moves: moveBounds(start, self, config, directories.length, parts.cluster),
+      clock,
+      sharedMs: environment.sharedMs,
+      checksum,
+      compression,
+      recordWalk,
+      logger,
+      clientLog,
+      jobs,
+      deadLetters: parts.deadLetters,
+      settingsOf: (row) => config.topicSettings(row),
+      needsSubmit: parts.needsSubmit,
+      fileDeleteDelayMs: () => config.number('log.segment.delete.delay.ms'),
+      writeCheckpoints: (which, done) => checkpoints[which].write(done),
+      logLost: (row) => environment.logLost?.(row),
+      isCordoned: (root) => isCordoned(config.effective.values, root),
+      countAppended: (topicRow, generation, bytes, records) =>
+        metrics.countAppended(topicRow, generation, bytes, records),
+    },
+  });
+}

@@ -47,7 +47,7 @@ export class ShareSettingsTable {
 }
 
 /** A group's own values are limited to the broker's range, which may have changed since they were set. */
-export function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): ShareSettings {
+function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): ShareSettings {
   const limited = (name: string, ofBroker: string, least: string, most: string): number => {
     const text = own.get(name);
     if (text === undefined) return broker.number(ofBroker);

@@ -26,7 +26,10 @@ const passing: ReadonlySet<number> = new Set([
 
 interface Session {
   epoch: number;
+  /** From the last answer. */
   locks: Lock[];
+  /** Those that it will never acknowledge. */
+  readonly forgotten: Lock[];
 }
 
 /** A share consumer. It can never handle some records, fails at others by chance, and forgets a few. */
@@ -85,10 +88,10 @@ export class ShareProcess {
   private async fetch(node: number, partitions: readonly number[]): Promise<void> {
     const { random, ledger } = this;
     const { scheduler, coverage, isCalm } = this.cluster.world;
-    const session = this.sessions.get(node) ?? { epoch: 0, locks: [] };
+    const session = this.sessions.get(node) ?? { epoch: 0, locks: [], forgotten: [] };
     const { locks } = session;
     const isClosing = session.epoch > 0 && random.oneIn(30);
-    const types = new Map(locks.filter(() => isCalm || !random.oneIn(20)).map((lock) => [lock, this.judge(lock)]));
+    const types = new Map(locks.filter(() => isCalm || !random.oneIn(8)).map((lock) => [lock, this.judge(lock)]));
     const named = [...new Set([...partitions, ...locks.map(({ partition }) => partition)])];
     const request = {
       ...{ groupId: shareGroup, memberId: this.memberId, shareSessionEpoch: isClosing ? -1 : session.epoch },
@@ -101,7 +104,8 @@ export class ShareProcess {
       },
       topics: [{ topicId: this.assignment.topicId, partitions: named.map((index) => partitionOf(index, types)) }],
     };
-    for (const lock of locks) lock.isHeld = false;
+    session.forgotten.push(...locks.filter((lock) => !types.has(lock)));
+    for (const lock of [...types.keys(), ...(isClosing ? session.forgotten : [])]) lock.isHeld = false;
     const terms = new Map(
       Array.from({ length: this.cluster.setup.dataPartitions }, (_, index) => [index, this.termOf(index, node)]),
     );
@@ -112,7 +116,7 @@ export class ShareProcess {
       for (const partition of partitions) this.leaders.forget(partition);
       return;
     }
-    for (const lock of locks) ledger.sessionLasted(lock, sentMs);
+    for (const lock of [...types.keys(), ...session.forgotten]) ledger.sessionLasted(lock, sentMs);
     session.epoch += 1;
     session.locks = [];
     if (!isClosing) this.sessions.set(node, session);

@@ -78,8 +78,9 @@ export class Acquisition {
       const isLastDelivery = this.deliveryLimit > 2 && span.deliveryCount === this.deliveryLimit - 1;
       if (isLastDelivery) most = 1;
       if (span === suspect) {
-        const part = Math.floor(lot.size / 2 ** (span.deliveryCount - this.suspectFrom + 1));
-        most = Math.min(most, Math.max(1, part));
+        const part = Math.max(1, Math.floor(lot.size / 2 ** (span.deliveryCount - this.suspectFrom + 1)));
+        // As in Apache Kafka, the part is no limit if the records before the suspect have filled it already.
+        if (taken < part) most = Math.min(most, part);
       }
       if (taken >= most) break;
       this.spans.cut(Math.min(span.last + 1, upTo, span.first + most - taken));

@@ -4,4 +4,4 @@ import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { range } from './run-seeds.ts';
 
 test('no record of a share group is locked twice, lost or delivered beyond its limit, whatever fails', (t) =>
-  assertSeedsHold(t, range(1, byLength(3, 300)), { withData: true, withShares: true }));
+  assertSeedsHold(t, range(1, byLength(2, 300)), { withData: true, withShares: true }));

@@ -89,6 +89,12 @@ export class LedShare implements FetchSource {
     return loaded.state.isIdle && !loaded.letters.isSending && loaded.records.count(recordState.acquired) === 0;
   }
 
+  /** It is abandoned, and knows nothing that is not stored. */
+  private get isSpent(): boolean {
+    const { records } = this;
+    return this.isAbandoned && records!.count(recordState.paused) + records!.count(recordState.deadLetter) === 0;
+  }
+
   /** A fetch names the partition. It may be full before it asks here. */
   join(memberId: string, nowMs: number): void {
     this.lastFetchMs = nowMs;
@@ -136,7 +142,8 @@ export class LedShare implements FetchSource {
 
   progress(): ShareProgress | null {
     const { loaded } = this;
-    return loaded === undefined ? null : { ...loaded.records.progress(), deadLetterProblem: loaded.letters.problem };
+    if (loaded === undefined || this.isSpent) return null;
+    return { ...loaded.records.progress(), deadLetterProblem: loaded.letters.problem };
   }
 
   /** Called about once a second. It also notices changes of the configuration and of the log's start. */
@@ -146,9 +153,7 @@ export class LedShare implements FetchSource {
     if (idleMs > keepsMembersMs) queue.forgetMembers();
     if (idleMs > keepsBytesMs) loaded?.dealer.ahead.clear();
     this.work();
-    if (loaded === undefined || !this.isAbandoned) return;
-    const { records } = loaded;
-    if (records.count(recordState.paused) + records.count(recordState.deadLetter) === 0) this.end(notLoaded);
+    if (this.isSpent) this.end(notLoaded);
   }
 
   /** Everything that waits is told `outcome`. The locks are forgotten. */

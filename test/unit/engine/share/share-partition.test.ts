@@ -116,6 +116,17 @@ test('a poisoned record is isolated by halving its batch, and takes no other rec
   assert.deepEqual([accepted.length, accepted.includes(2), queue.records.startOffset], [15, false, 16]);
 });
 
+test('suspects behind half a lot of other records come with those, as in Apache Kafka', () => {
+  const queue = new Queue('0-5');
+  queue.take();
+  for (const count of [2, 3]) {
+    queue.settle('a', [3, 5, release]);
+    assert.equal(queue.take(), `3-5x${count}`);
+  }
+  queue.settle('a', [0, 5, release]);
+  assert.equal(queue.take(), '0-2x2 3-5x4');
+});
+
 test('at the limit of locks only records that came back are handed out', () => {
   const queue = new Queue('0-49 50-99 100-149');
   assert.equal(queue.take(), '0-99x1');

@@ -268,7 +268,6 @@ test('offsets that were reset count for the next member, and a session from befo
   assert.equal(await member.settle([2, 4, accept]), 'NOT_LEADER_OR_FOLLOWER');
   assert.equal(await member.take(waiting), '4-4x1');
   await member.close();
-  await world.pass(1000);
   assert.equal(await world.progress(), null);
 });
 

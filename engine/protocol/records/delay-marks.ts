@@ -96,7 +96,7 @@ export function asciiBytes(text: string): Uint8Array {
 }
 
 /** The cursor's header, as views of its bytes. */
-export function headerOf(cursor: RecordCursor): RecordHeader {
+function headerOf(cursor: RecordCursor): RecordHeader {
   const key = viewOf(cursor, cursor.headerKeyAt, cursor.headerKeyLength)!;
   return { key, value: viewOf(cursor, cursor.headerValueAt, cursor.headerValueLength) };
 }

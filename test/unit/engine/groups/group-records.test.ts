@@ -110,7 +110,7 @@ test('older keys and values are read; records of other kinds are none of ours', 
     partition: 2,
     value: { ...offset, offset: 9n, metadata: '', commitTimestampMs: 1, topicId: zeroUuid },
   });
-  assert.equal(decodeGroupRecord(bytesOf('000b 0001 67'), null), null);
+  assert.equal(decodeGroupRecord(bytesOf('0063 0001 67'), null), null);
 });
 
 test('broken records are refused and nothing else', () => {

@@ -5,7 +5,7 @@ import {
   copiedBytes,
   gainers,
   type Imbalance,
-  type Measure,
+  type LoadMeasure,
   type MoveCause,
   type PlannedMove,
   type StuckReplica,
@@ -42,7 +42,7 @@ function brokersText(ids: readonly number[]): string {
   return `broker${ids.length === 1 ? '' : 's'} ${ids.join(' and ')}`;
 }
 
-export function amountText(measure: Measure, amount: number): string {
+export function amountText(measure: LoadMeasure, amount: number): string {
   if (measure === 'replicas' || measure === 'leaders') return String(Math.round(amount * 10) / 10);
   return `${sizeText(Math.max(0, amount))}${measure === 'disk' ? '' : '/s'}`;
 }

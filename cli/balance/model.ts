@@ -42,7 +42,7 @@ export interface WeighedCluster {
 
 /** What every replica adds to its broker comes first, then what only the leader adds. */
 export const measures = ['disk', 'bytesIn', 'replicas', 'bytesOut', 'leaders'] as const;
-export type Measure = (typeof measures)[number];
+export type LoadMeasure = (typeof measures)[number];
 
 export interface BalanceGoals {
   /** How far a broker may be from its share before something moves: 0.1 for a tenth. */
@@ -57,7 +57,7 @@ export interface BalanceGoals {
 export interface Imbalance {
   readonly kind: 'imbalance';
   readonly broker: number;
-  readonly measure: Measure;
+  readonly measure: LoadMeasure;
   readonly load: number;
   readonly share: number;
   /** Earlier moves of the plan have changed the load. */
@@ -88,8 +88,8 @@ export interface BrokerWeights {
   readonly id: number;
   /** False if it is down, cordoned or leaving. */
   readonly takesPart: boolean;
-  readonly before: Readonly<Record<Measure, number>>;
-  readonly after: Readonly<Record<Measure, number>>;
+  readonly before: Readonly<Record<LoadMeasure, number>>;
+  readonly after: Readonly<Record<LoadMeasure, number>>;
 }
 
 export interface BalancePlan {

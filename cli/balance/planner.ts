@@ -5,7 +5,7 @@ import {
   type BalancePlan,
   copiedBytes,
   isSameOrder,
-  type Measure,
+  type LoadMeasure,
   measures,
   type PlannedMove,
   type StuckReplica,
@@ -69,9 +69,9 @@ function byName(a: WeighedPartition, b: WeighedPartition): number {
 }
 
 /** Sums that were added and taken away again may be a hair below 0. */
-function named(load: ArrayLike<number>): Record<Measure, number> {
+function named(load: ArrayLike<number>): Record<LoadMeasure, number> {
   const entries = measures.map((name, at) => [name, Math.max(0, Math.round(load[at]))]);
-  return Object.fromEntries(entries) as Record<Measure, number>;
+  return Object.fromEntries(entries) as Record<LoadMeasure, number>;
 }
 
 /** The largest are placed first, because the small ones fill the gaps. Returns the replicas that must stay. */

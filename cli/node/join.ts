@@ -7,7 +7,7 @@ import { formatNode } from '../cluster/prepare.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { readBrokerConfig } from '../kit/properties-file.ts';
 import { runningNodes } from '../server/stop-nodes.ts';
-import { type NodeDirectory, readDirectories } from './directories.ts';
+import { type OwnDirectory, readDirectories } from './directories.ts';
 import type { NodeWork } from './node-work.ts';
 import { partitionsText, votersIn } from './safety.ts';
 import { isKnown, isUpIn, uncordon, untilBrokerIs, untilWhole } from './steps.ts';
@@ -18,7 +18,7 @@ import { giveVote, mayChangeVoters } from './votes.ts';
 interface Newcomer {
   readonly file: string;
   readonly config: BrokerConfig;
-  readonly empty: readonly NodeDirectory[];
+  readonly empty: readonly OwnDirectory[];
   readonly survey: ClusterSurvey;
   readonly isKnown: boolean;
   /** A process with its id is part of the cluster. */

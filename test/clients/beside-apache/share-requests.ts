@@ -26,7 +26,7 @@ interface Side {
   readonly members: readonly ShareMember[];
 }
 
-/** A topic and a group of one name, with three members that have their sessions. Ours comes first. */
+/** A topic and a group of one name, with members that have their sessions. Ours comes first. */
 function prepare(t: TestContext, name: string, configs: Record<string, string> = {}): Promise<Side[]> {
   const sides = [nodes.ours, nodes.theirs].map(async ({ port, bootstrap }) => {
     await using client = await connect({ bootstrap });
@@ -41,12 +41,13 @@ function prepare(t: TestContext, name: string, configs: Record<string, string> =
     await setShareGroupOffsets(client, name, [{ topic: name, partition: 0, offset: 0 }]);
     const { topicId } = (await node.metadata(name)).topics[0]!;
     const members: ShareMember[] = [];
-    for (const memberId of ['a', 'b', 'c']) {
+    for (const memberId of ['a', 'b', 'c', 'stays']) {
       const { wire } = await NodeClient.connect(port, t);
       members.push(new ShareMember(wire.call.bind(wire), name, memberId, topicId));
     }
     assert.equal(await members[0]!.take(patient), '0-0x1');
-    for (const member of members.slice(1)) await member.fetch({ maxRecords: 0 });
+    // The last one stays, so that the leader does not read the state again when the others have closed their sessions.
+    for (const member of members.slice(1)) await member.fetch();
     return { node, members };
   });
   return Promise.all(sides);

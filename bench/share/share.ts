@@ -35,7 +35,7 @@ interface ShareLoad extends LockLimit {
 export const shareLoads = {
   share: { members: 4, maxRecords: 500, isStrict: false, backlogGb: 1, measure: drain },
   'share-10': { members: 32, maxRecords: 10, isStrict: true, backlogGb: 0.3, measure: drain },
-  'share-latency': { members: 8, maxRecords: 10, isStrict: true, backlogGb: 0.1, measure: lockAndAccept },
+  'share-latency': { members: 8, maxRecords: 4, isStrict: true, backlogGb: 0.1, measure: lockAndAccept },
   'share-1000': { members: 1000, maxRecords: 10, isStrict: true, backlogGb: 0.3, measure: drain },
   'share-1000-waiting': { members: 1000, maxRecords: 1, isStrict: true, backlogGb: 0, measure: waitForWork },
 } as const satisfies Record<string, ShareLoad>;
@@ -134,17 +134,17 @@ async function waitForWork(round: ShareRound): Promise<Figures> {
 }
 
 /**
- * Members lock records `--rate` times a second and accept them at once. A time lasts from the fetch until the answer to
+ * Members lock `--rate` records a second and accept them at once. A time lasts from the fetch until the answer to
  * the acknowledgement; if the one before has held a fetch up, from when it was due.
  */
 async function lockAndAccept({ members, limit, options, backlog, cpuUs }: ShareRound): Promise<Figures> {
-  const total = Math.min(Math.floor(options.seconds * options.rate), Math.floor(backlog / limit.maxRecords));
+  const total = Math.floor(Math.min(options.seconds * options.rate, backlog) / limit.maxRecords);
   const timesUs = new Float64Array(total);
   const startMs = performance.now();
   const work = async (member: LoadMember, first: number): Promise<void> => {
     let doneMs = startMs;
     for (let turn = first; turn < total; turn += members.length) {
-      const dueMs = startMs + (turn * 1000) / options.rate;
+      const dueMs = startMs + (turn * limit.maxRecords * 1000) / options.rate;
       if (doneMs < dueMs) await sleep(dueMs - doneMs);
       const fromMs = doneMs < dueMs ? performance.now() : dueMs;
       await member.fetch(limit);

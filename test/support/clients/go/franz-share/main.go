@@ -16,7 +16,7 @@ func main() {
 	count, err := strconv.Atoi(os.Args[3])
 	must(err)
 	client, err := kgo.NewClient(
-		kgo.SeedBrokers(os.Args[1]),
+		kgo.SeedBrokers(strings.Split(os.Args[1], ",")...),
 		kgo.ShareGroup(os.Args[2]),
 		kgo.ConsumeTopics(os.Args[2]),
 		kgo.ShareMaxRecords(20),

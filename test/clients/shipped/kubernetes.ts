@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { describe, type TestContext, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseAllDocuments } from 'yaml';
 import { manifest } from '../../../tools/release/target-packages.ts';
 import { readSource } from '../../../tools/source-files.ts';
 import { requirePythonPackage } from '../../support/clients/python-package.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
+import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
 import { requireImage, sharedImage } from './built-image.ts';
 import { namespace, Pods, type StatefulSet } from './pods.ts';
 import type { Sandbox } from './sandbox.ts';
@@ -13,11 +14,9 @@ import type { Sandbox } from './sandbox.ts';
 const text = readSource('docker/kubernetes/millrace.yaml');
 const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
 
-/** Prints the objects as JSON if they fit the schemas of Kubernetes, in which unknown keys are errors. */
-const validator = `import json, sys, yaml, kubernetes_validate
-objects = list(yaml.safe_load_all(sys.stdin))
-for each in objects: kubernetes_validate.validate(each, '1.35', strict=True)
-print(json.dumps(objects))`;
+/** Fails unless the objects fit the schemas of Kubernetes, in which unknown keys are errors. */
+const validator = `import sys, yaml, kubernetes_validate
+for each in yaml.safe_load_all(sys.stdin): kubernetes_validate.validate(each, '1.35', strict=True)`;
 
 interface KubernetesObject {
   readonly kind: string;
@@ -29,21 +28,8 @@ interface KubernetesObject {
   };
 }
 
-let checked: readonly KubernetesObject[] | undefined;
-
-/** Null if the test is skipped. */
-async function checkedObjects(t: TestContext): Promise<readonly KubernetesObject[] | null> {
-  const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
-  if (env === null) return null;
-  if (checked !== undefined) return checked;
-  const { code, stdout, stderr } = await runCommand('python3', ['-c', validator], { env, input: text });
-  assert.equal(code, 0, stderr);
-  checked = JSON.parse(stdout) as KubernetesObject[];
-  return checked;
-}
-
-const setAmong = (objects: readonly KubernetesObject[]) =>
-  objects.find(({ kind }) => kind === 'StatefulSet') as unknown as StatefulSet;
+const objects: readonly KubernetesObject[] = parseAllDocuments(text).map((each) => each.toJS());
+const set = objects.find(({ kind }) => kind === 'StatefulSet') as unknown as StatefulSet;
 
 /** Each look starts processes, so it is not repeated at once. */
 function poll(pod: Sandbox, isSo: () => Promise<boolean>, what: string): Promise<void> {
@@ -58,10 +44,20 @@ function allInSync(pod: Sandbox): Promise<void> {
 }
 
 describe('the manifests for Kubernetes', () => {
-  test('fit the schemas and each other, and name this version', async (t) => {
-    const objects = await checkedObjects(t);
-    if (objects === null) return;
-    const { serviceName, template } = setAmong(objects).spec;
+  // Installing the schemas takes long.
+  if (isLongRun) {
+    test('fit the schemas, and would not with a mistyped key', async (t) => {
+      const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
+      if (env === null) return;
+      const validate = (input: string) => runCommand('python3', ['-c', validator], { env, input });
+      const { code, stderr } = await validate(text);
+      assert.equal(code, 0, stderr);
+      assert.match((await validate(text.replace('minReadySeconds', 'minReady'))).stderr, /'minReady' was unexpected/);
+    });
+  }
+
+  test('fit each other, and name this version', () => {
+    const { serviceName, template } = set.spec;
     const ports = template.spec.containers[0].ports.map(({ name }) => name);
     for (const { spec } of objects) {
       assert.deepEqual(spec.selector.matchLabels ?? spec.selector, template.metadata.labels);
@@ -72,9 +68,7 @@ describe('the manifests for Kubernetes', () => {
   });
 
   test('make a cluster whose pods stop cleanly, and come back at other addresses with their records', async (t) => {
-    const objects = await checkedObjects(t);
-    if (objects === null || !requireImage(t)) return;
-    const set = setAmong(objects);
+    if (!requireImage(t)) return;
     const pods = new Pods(t, sharedImage(), set, { 'millrace-cluster/id': clusterId });
     const indexes = Array.from({ length: set.spec.replicas }, (_, index) => index);
     await pods.start(0, 'zone-0');
@@ -107,10 +101,12 @@ describe('the manifests for Kubernetes', () => {
 
     // A machine is lost. The quorum and the records need the pod that has moved now.
     await pods.pod(0).stop('SIGKILL');
-    await pods.start(3);
-    await ready(pods, 3);
-    await pods.pod(3).prints(/"controllers":""/);
-    const read = await pods.pod(3).sh('echo last | millrace produce a; millrace consume a');
+    if (isLongRun) {
+      await pods.start(3);
+      await ready(pods, 3);
+      await pods.pod(3).prints(/"controllers":""/);
+    }
+    const read = await pods.pod(byLength(2, 3)).sh('echo last | millrace produce a; millrace consume a');
     assert.deepEqual(read.trim().split('\n').sort(), [...sent, 'last'].sort());
   });
 });

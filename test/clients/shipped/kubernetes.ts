@@ -76,12 +76,15 @@ describe('the manifests for Kubernetes', () => {
     assert.equal(await pods.isReady(0), false);
     for (const index of indexes.slice(1)) await pods.start(index, `zone-${index}`);
     for (const index of indexes) await ready(pods, index);
-    const brokers = await pods.pod(0).sh('kafka-cluster list-endpoints --bootstrap-server localhost:9092');
-    for (const index of indexes)
-      assert.match(
-        brokers,
-        new RegExp(`^${index} +millrace-${index}.millrace-nodes.${namespace}.svc +9092 +zone-${index} `, 'm'),
-      );
+    const rows = indexes.map(
+      (index) => `${index} +millrace-${index}.millrace-nodes.${namespace}.svc +9092 +zone-${index} `,
+    );
+    const areListed = async () => {
+      const brokers = await pods.pod(0).sh('kafka-cluster list-endpoints --bootstrap-server localhost:9092');
+      return rows.every((row) => new RegExp(`^${row}`, 'm').test(brokers));
+    };
+    await poll(pods.pod(0), areListed, 'the brokers have the names of their pods, and their zones as racks');
+    await pods.pod(1).prints(/REST proxy on/);
     assert.match(await pods.pod(0).sh('wget -qO- --header "Host: millrace:8081" http://millrace-1:8081/'), /^\{\}/);
     await pods.pod(0).sh('millrace topic create a --partitions 3; echo first | millrace produce a');
 

@@ -1,4 +1,4 @@
-import { errorCode } from '../protocol/errors.ts';
+import { errorCode, errorMessage } from '../protocol/errors.ts';
 import { isWritable } from '../protocol/utf8.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -23,4 +23,10 @@ export function shareGroupRefusal(services: BrokerServices, groupId: string): nu
 export function servesStreamsGroups(services: BrokerServices): boolean {
   const level = services.cluster().features.find(({ name }) => name === 'streams.version')?.level ?? 0;
   return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes('streams');
+}
+
+/** The answer of AlterShareGroupOffsets or DeleteShareGroupOffsets to a request that fails as a whole. */
+export function shareOffsetsFailure(code: number): { readonly errorCode: number; readonly errorMessage: string } {
+  const isOff = code === errorCode.UNSUPPORTED_VERSION;
+  return { errorCode: code, errorMessage: isOff ? 'The version of API is not supported.' : errorMessage(code) };
 }

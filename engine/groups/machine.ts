@@ -33,12 +33,12 @@ import type {
   AppendOutcome,
   ConsumerGroupConfig,
   GroupConfig,
+  GroupConfigSources,
   GroupContext,
   GroupEffect,
   GroupEvent,
   GroupMessage,
   GroupResult,
-  GroupSettings,
 } from './types.ts';
 
 export interface GroupMachineOptions {
@@ -50,7 +50,7 @@ export interface GroupMachineOptions {
   readonly newUuid: () => string;
   readonly newMemberId: () => string;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
-  readonly settings: (groupId: string) => GroupSettings;
+  readonly settings: (groupId: string) => GroupConfigSources;
   /** Counts what was recorded, for metrics. */
   readonly count: (event: GroupEvent, times: number) => void;
 }
@@ -89,7 +89,7 @@ export class GroupMachine
   readonly logger: Logger;
   readonly config: () => GroupConfig;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
-  readonly settings: (groupId: string) => GroupSettings;
+  readonly settings: (groupId: string) => GroupConfigSources;
   readonly topics: GroupTopics;
   readonly newUuid: () => string;
   readonly newMemberId: () => string;

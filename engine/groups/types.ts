@@ -54,7 +54,7 @@ export interface ConsumerGroupConfig {
 }
 
 /** What the settings of a share group or a streams group are made of. */
-export interface GroupSettings {
+export interface GroupConfigSources {
   /** The group's own configs, if it has any. */
   readonly own: ReadonlyMap<string, string> | undefined;
   readonly broker: ConfigValues;
@@ -139,7 +139,7 @@ export interface GroupContext {
   readonly logger: Logger;
   readonly config: () => GroupConfig;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
-  readonly settings: (groupId: string) => GroupSettings;
+  readonly settings: (groupId: string) => GroupConfigSources;
   readonly topics: GroupTopics;
   readonly newUuid: () => string;
   /** An id for a member of the consumer protocol. */

@@ -1,9 +1,9 @@
-import { errorCode, errorMessage } from '../../protocol/errors.ts';
+import { errorCode } from '../../protocol/errors.ts';
 import type { AlterShareGroupOffsetsRequest } from '../../protocol/generated/alter-share-group-offsets-request.js';
 import type { AlterShareGroupOffsetsResponse } from '../../protocol/generated/alter-share-group-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callGroupAndWait } from '../ask-groups.ts';
-import { shareGroupRefusal } from '../group-protocols.ts';
+import { shareGroupRefusal, shareOffsetsFailure } from '../group-protocols.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -17,7 +17,7 @@ export function handleAlterShareGroupOffsets(
   services: BrokerServices,
   respond: (response: Init<AlterShareGroupOffsetsResponse>) => void,
 ): void {
-  const refuse = (code: number): void => respond({ errorCode: code, errorMessage: errorMessage(code) });
+  const refuse = (code: number): void => respond(shareOffsetsFailure(code));
   const refused = shareGroupRefusal(services, request.groupId);
   if (refused !== errorCode.NONE) refuse(refused);
   else {

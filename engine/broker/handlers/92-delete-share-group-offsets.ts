@@ -1,9 +1,9 @@
-import { errorCode, errorMessage } from '../../protocol/errors.ts';
+import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteShareGroupOffsetsRequest } from '../../protocol/generated/delete-share-group-offsets-request.js';
 import type { DeleteShareGroupOffsetsResponse } from '../../protocol/generated/delete-share-group-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callGroupAndWait } from '../ask-groups.ts';
-import { shareGroupRefusal } from '../group-protocols.ts';
+import { shareGroupRefusal, shareOffsetsFailure } from '../group-protocols.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -16,7 +16,7 @@ export function handleDeleteShareGroupOffsets(
   services: BrokerServices,
   respond: (response: Init<DeleteShareGroupOffsetsResponse>) => void,
 ): void {
-  const refuse = (code: number): void => respond({ errorCode: code, errorMessage: errorMessage(code) });
+  const refuse = (code: number): void => respond(shareOffsetsFailure(code));
   const refused = shareGroupRefusal(services, request.groupId);
   if (refused !== errorCode.NONE) refuse(refused);
   else {

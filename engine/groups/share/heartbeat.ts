@@ -15,7 +15,7 @@ import { keepSession, removeMember, updateEpoch } from './membership.ts';
 import { listOf } from './records.ts';
 import { ServedShareGroup } from './served-share-group.ts';
 import { heartbeatIntervalMs } from './settings.ts';
-import { newShareMember, type ShareMember } from './share-group.ts';
+import { newShareMember, type ShareGroupMember } from './share-group.ts';
 import type { TopicSet } from './state-partitions.ts';
 import { hasUnassigned, reconcile, updateTargets } from './targets.ts';
 
@@ -83,7 +83,7 @@ function memberRefusal(
 }
 
 /** A member that lost its last answer still has the epoch before. */
-function epochRefusal({ epoch, previousEpoch }: ShareMember, told: number): Refusal | null {
+function epochRefusal({ epoch, previousEpoch }: ShareGroupMember, told: number): Refusal | null {
   if (told === epoch || (told < epoch && told === previousEpoch)) return null;
   const how = `member epoch (${told}) than the one known by the group coordinator (${epoch})`;
   const fault =
@@ -99,13 +99,18 @@ interface Decided {
   committed(): void;
 }
 
-function leave(context: GroupContext, served: ServedShareGroup, member: ShareMember): Decided {
+function leave(context: GroupContext, served: ServedShareGroup, member: ShareGroupMember): Decided {
   const name = nameOf(member);
   const committed = removeMember(context, served, member.id, { reason: `${name} left`, left: [name] });
   return { reply: { memberId: member.id, memberEpoch: leavingEpoch }, committed };
 }
 
-function beat(context: GroupContext, served: ServedShareGroup, member: ShareMember, call: ShareHeartbeatCall): Decided {
+function beat(
+  context: GroupContext,
+  served: ServedShareGroup,
+  member: ShareGroupMember,
+  call: ShareHeartbeatCall,
+): Decided {
   const { group } = served;
   const change = writeMetadata(served, member, call);
   const isSettled = change === null && served.settled === group.head && served.topicsVersion === context.topics.version;
@@ -129,7 +134,7 @@ function beat(context: GroupContext, served: ServedShareGroup, member: ShareMemb
 /** Records the fields of the request; those that it leaves out stay. Returns a cause if the member's topics are new. */
 function writeMetadata(
   served: ServedShareGroup,
-  member: ShareMember,
+  member: ShareGroupMember,
   { request, caller }: ShareHeartbeatCall,
 ): Cause | null {
   const { clientId, clientHost } = caller;

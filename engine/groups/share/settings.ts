@@ -1,20 +1,20 @@
-import type { GroupSettings } from '../types.ts';
+import type { GroupConfigSources } from '../types.ts';
 
 /** The settings of a share group's members: its own values within the broker's limits (KIP-1240), or the broker's. */
 
-export const sessionTimeoutMs = (settings: GroupSettings): number =>
+export const sessionTimeoutMs = (settings: GroupConfigSources): number =>
   within(settings, 'share.session.timeout.ms', 'group.share.session.timeout.ms', [
     'group.share.min.session.timeout.ms',
     'group.share.max.session.timeout.ms',
   ]);
 
-export const heartbeatIntervalMs = (settings: GroupSettings): number =>
+export const heartbeatIntervalMs = (settings: GroupConfigSources): number =>
   within(settings, 'share.heartbeat.interval.ms', 'group.share.heartbeat.interval.ms', [
     'group.share.min.heartbeat.interval.ms',
     'group.share.max.heartbeat.interval.ms',
   ]);
 
-export const assignmentIntervalMs = (settings: GroupSettings): number =>
+export const assignmentIntervalMs = (settings: GroupConfigSources): number =>
   within(settings, 'share.assignment.interval.ms', 'group.share.assignment.interval.ms', [
     'group.share.min.assignment.interval.ms',
     'group.share.max.assignment.interval.ms',
@@ -22,7 +22,7 @@ export const assignmentIntervalMs = (settings: GroupSettings): number =>
 
 /** The broker's limits may have changed since the group's value was set. */
 function within(
-  { own, broker }: GroupSettings,
+  { own, broker }: GroupConfigSources,
   key: string,
   ofBroker: string,
   [least, most]: [string, string],

@@ -7,14 +7,14 @@ import type { ShareAssignment, ShareMetadata, ShareRecord } from './records.ts';
 import { noStatePartitions, type StatePartitions } from './state-partitions.ts';
 
 /** The object is immutable: each change makes a new one. */
-export interface ShareMember extends ShareMetadata, ShareAssignment {
+export interface ShareGroupMember extends ShareMetadata, ShareAssignment {
   readonly id: string;
 }
 
 export const noAssignment: AssignedPartitions = new Map();
 const unassigned: ShareAssignment = { epoch: 0, previousEpoch: -1, assigned: noAssignment };
 
-export function newShareMember(id: string): ShareMember {
+export function newShareMember(id: string): ShareGroupMember {
   return { id, rackId: null, clientId: '', clientHost: '', topics: [], ...unassigned };
 }
 
@@ -41,7 +41,7 @@ const firstHead: ShareHead = {
 /** The recorded state of a share group (KIP-932). */
 export class ShareGroup extends RecordedGroup {
   head = firstHead;
-  readonly members = new Map<string, ShareMember>();
+  readonly members = new Map<string, ShareGroupMember>();
   readonly targets = new Map<string, AssignedPartitions>();
   /** The topics that members name. */
   readonly topics = new Counts();
@@ -103,13 +103,13 @@ export class ShareGroup extends RecordedGroup {
     this.journal?.push(() => this.setHead(before));
   }
 
-  private setMember(id: string, member: ShareMember | undefined): void {
+  private setMember(id: string, member: ShareGroupMember | undefined): void {
     this.countMember(this.members.get(id), -1);
     this.put(this.members, id, member);
     this.countMember(member, 1);
   }
 
-  private countMember(member: ShareMember | undefined, by: 1 | -1): void {
+  private countMember(member: ShareGroupMember | undefined, by: 1 | -1): void {
     if (member === undefined) return;
     this.topics.add(member.topics, by);
     let bytes = targetBytes(member.assigned) + member.clientId.length + (member.rackId?.length ?? 0);

@@ -6,7 +6,7 @@ import type { GroupContext } from '../types.ts';
 import { assignShares } from './assignor.ts';
 import type { ServedShareGroup } from './served-share-group.ts';
 import { assignmentIntervalMs } from './settings.ts';
-import { noAssignment, type ShareGroup, type ShareMember } from './share-group.ts';
+import { noAssignment, type ShareGroup, type ShareGroupMember } from './share-group.ts';
 
 /** The subscribed partitions that have state. */
 function assignableOf(group: ShareGroup, topics: GroupTopics): AssignedPartitions {
@@ -32,7 +32,7 @@ export function hasUnassigned(group: ShareGroup, topics: GroupTopics): boolean {
   return left.values().some(({ size }) => size > 0);
 }
 
-function subscribedIds({ topics: names }: ShareMember, topics: GroupTopics): string[] {
+function subscribedIds({ topics: names }: ShareGroupMember, topics: GroupTopics): string[] {
   return names.flatMap((name) => topics.find(name)?.topicId ?? []);
 }
 
@@ -58,7 +58,12 @@ export function updateTargets({ topics, now, settings }: GroupContext, served: S
  * Gives a member its target at once, since it need not wait for other members. The target may be older than the member's
  * subscription, or than its topics, if the group `isNew` in its epoch.
  */
-export function reconcile({ topics }: GroupContext, served: ServedShareGroup, id: string, isNew: boolean): ShareMember {
+export function reconcile(
+  { topics }: GroupContext,
+  served: ServedShareGroup,
+  id: string,
+  isNew: boolean,
+): ShareGroupMember {
   const { members, targets, head } = served.group;
   const member = members.get(id)!;
   const isInEpoch = member.epoch === head.assignmentEpoch;

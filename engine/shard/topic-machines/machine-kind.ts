@@ -11,7 +11,7 @@ export interface MessageSource<Call> {
   call(call: Call): void;
 }
 
-export interface PartitionSource<Call> extends MessageSource<Call> {
+export interface PrunableSource<Call> extends MessageSource<Call> {
   /** Moves the start of the machine's partition forward to a committed offset, as DeleteRecords does. */
   prune(offset: number): void;
 }
@@ -30,7 +30,7 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
   /** The size of a read while a partition is loaded. */
   loadBufferBytes(): number;
   /** Carries a message of a machine to other threads and nodes. */
-  send(message: Message, source: PartitionSource<Call>): void;
+  send(message: Message, source: PrunableSource<Call>): void;
   /** How many groups, transactions or the like a machine keeps, for the log. */
   sizeOf(machine: Machine): number;
 }

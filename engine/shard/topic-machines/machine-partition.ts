@@ -11,7 +11,7 @@ import { Append, type AppendSink } from '../../replica/append.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { Watch } from '../../replica/watches.ts';
-import type { MachineAnswer, MachineKind, PartitionSource } from './machine-kind.ts';
+import type { MachineAnswer, MachineKind, PrunableSource } from './machine-kind.ts';
 
 export interface MachinePartitionOptions<
   Call,
@@ -72,7 +72,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private compressing: Promise<void> = Promise.resolve();
   private wakesAtMs = Number.POSITIVE_INFINITY;
 
-  private readonly source: PartitionSource<Call>;
+  private readonly source: PrunableSource<Call>;
 
   constructor(machine: Machine, options: MachinePartitionOptions<Call, Reply, Rec, Message, Machine>) {
     this.machine = machine;

@@ -1,5 +1,5 @@
 import type { GroupTopic, GroupTopics } from '#engine/groups/consumer/group-topics.ts';
-import type { ConsumerGroupConfig, GroupSettings } from '#engine/groups/types.ts';
+import type { ConsumerGroupConfig, GroupConfigSources } from '#engine/groups/types.ts';
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { parseValues } from '#engine/metadata/config/values.ts';
 
@@ -48,7 +48,7 @@ export const consumerConfig: ConsumerGroupConfig = {
 };
 
 /** A group without configs of its own, on a broker with the defaults. */
-export const defaultSettings: GroupSettings = {
+export const defaultSettings: GroupConfigSources = {
   own: undefined,
   broker: parseValues(
     brokerKeys,

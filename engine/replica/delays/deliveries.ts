@@ -1,5 +1,6 @@
 import type { Timer } from '../../base/clock.ts';
 import { LogError } from '../../log/log-error.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
 import { batchAttributes, batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { delayHeader } from '../../protocol/delay-headers.ts';
 import { errorName } from '../../protocol/errors.ts';
@@ -9,7 +10,7 @@ import { emptyBytes } from '../../protocol/types.ts';
 import { Append } from '../append.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { DelayTarget, OwnAppends } from './delay-target.ts';
-import { type DueRecord, readWaiting } from './read-waiting.ts';
+import { type BatchPlaces, type DueRecord, readWaiting } from './read-waiting.ts';
 import type { WaitingIndex, WaitingRecord } from './waiting-index.ts';
 
 /** What one round delivers, unless a single record is larger: a few milliseconds of work. */
@@ -53,6 +54,7 @@ export class Deliveries {
   private isBusy = false;
   private isStopped = false;
   private failures = 0;
+  private known: { readonly log: PartitionLog; readonly places: BatchPlaces } | undefined;
 
   constructor(options: DeliveriesOptions) {
     this.options = options;
@@ -101,7 +103,8 @@ export class Deliveries {
     // The dead-letter topic may have a lower limit than this one.
     const taken = index.takeDue(nowMs, this.failures > 0 ? 1 : recordsAtOnce, mostBytes, addedBytes);
     const delivered: Delivered = (problem) => this.ended(taken, problem);
-    readWaiting(target.log, taken, host.checksum, (error, records) => {
+    if (this.known?.log !== target.log) this.known = { log: target.log, places: new Map() };
+    readWaiting(target.log, this.known.places, taken, host.checksum, (error, records) => {
       if (!this.isCurrent) return;
       if (error instanceof LogError && error.reason === 'corrupt') this.options.misled();
       else if (error !== null) delivered(error.message);

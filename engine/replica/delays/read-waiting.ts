@@ -2,6 +2,7 @@ import type { Checksum } from '../../base/codec.ts';
 import { eachAtOnce } from '../../log/continuation.ts';
 import { type Finished, LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
+import type { ReadLocation } from '../../log/reader.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import { writeInt32 } from '../../protocol/records/big-endian.ts';
 import { contentOf, type RecordContent } from '../../protocol/records/delay-marks.ts';
@@ -17,6 +18,12 @@ const readsAtOnce = 16;
 /** Records of one batch with no more than this between them are read together. */
 const mostGapBytes = 1024;
 
+/** Places of so many batches are remembered: a search costs more than the read of a record. */
+const mostPlaces = 1024;
+
+/** Where batches lie in one log, by their base offsets. The log must not be cut while this is kept. */
+export type BatchPlaces = Map<number, ReadLocation>;
+
 const cursor = new RecordCursor();
 const headerOfOne = new Uint8Array(batchHeaderBytes);
 writeInt32(headerOfOne, batchLayout.recordCount, 1);
@@ -24,13 +31,14 @@ writeInt32(headerOfOne, batchLayout.recordCount, 1);
 /** Reads records without the rest of their batches, in the order given. LogError `corrupt`: one is not what it was. */
 export function readWaiting(
   log: PartitionLog,
+  places: BatchPlaces,
   records: readonly WaitingRecord[],
   checksum: Checksum,
   done: (error: Error | null, read: DueRecord[]) => void,
 ): void {
   const contents = new Map<WaitingRecord, DueRecord>();
   const readRun = (run: readonly WaitingRecord[], next: Finished): void => {
-    const { offset, positionBytes: fromBytes } = run[0];
+    const { offset, batchOffset, positionBytes: fromBytes } = run[0];
     const bytes = new Uint8Array(endOf(run.at(-1)!) - fromBytes);
     const take: Finished = (error) => {
       if (error !== null) return next(error);
@@ -44,12 +52,21 @@ export function readWaiting(
       }
       return next(null);
     };
+    const known = places.get(batchOffset);
+    if (known?.segment?.isGone === false) {
+      log.readPart(known, fromBytes, bytes, take);
+      return;
+    }
     // Offsets at which batches begin are often known without a search.
-    const from = run[0].batchOffset >= log.logStartOffset ? run[0].batchOffset : offset;
+    const from = batchOffset >= log.logStartOffset ? batchOffset : offset;
     log.locate(from, batchHeaderBytes, log.logEndOffset, false, (error, location) => {
       if (error !== null) next(error);
       else if (location.status !== 'found') next(new LogError('gone', `${log.directory}: offset ${offset} is deleted`));
-      else log.readPart(location, fromBytes, bytes, take);
+      else {
+        if (places.size >= mostPlaces) places.clear();
+        places.set(batchOffset, location);
+        log.readPart(location, fromBytes, bytes, take);
+      }
     });
   };
   eachAtOnce(runsOf(records), readsAtOnce, readRun, (error) => {

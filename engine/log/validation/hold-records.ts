@@ -19,6 +19,8 @@ import type { RecordError, ValidationConfig, ValidationResult } from './validati
 const mostBatchBytes = 16 * 1024 * 1024;
 /** A delivered record has one more header, and must still fit into a segment. */
 const roomBytes = 64;
+/** Counting stops here: with one more digit the broker would not know its own header. */
+const mostFailures = 999_999_999_999_999;
 
 const names = { ...delayHeader, ...deadLetterHeader };
 type Name = keyof typeof names;
@@ -47,7 +49,7 @@ class Wishes {
       if (Number.isNaN(value)) {
         return `the header ${names[name]} must be ${isCount ? 'a count' : 'milliseconds'} as text, in up to 15 digits`;
       }
-      if (isCount) this.earlierFailures = value;
+      if (isCount) this.earlierFailures = Math.min(value, mostFailures - 1);
       else if (name === 'deliverAt') atMs = value;
       else afterMs = value;
     }

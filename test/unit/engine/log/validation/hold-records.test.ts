@@ -8,7 +8,7 @@ import { type ValidationConfig, ValidationResult } from '#engine/log/validation/
 import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
-import { recordMark } from '#engine/protocol/records/delay-marks.ts';
+import { hasDelayMark, recordMark } from '#engine/protocol/records/delay-marks.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { compression } from '../../../../../native-bindings/compression.ts';
@@ -117,4 +117,12 @@ test('a retry topic counts failures, keeps the first place and the last message,
   assert.deepEqual(await retry([count('2')], ''), waits(2000, 'delivery.count=3 '));
   assert.deepEqual(await retry([['millrace.deliver-after', '700']]), waits(700, 'delivery.count=1 '));
   assert.deepEqual(await retry([count('9'), ['millrace.retry.now', 'true']]), waits(0, ''));
+});
+
+test('the highest count of failures does not make its batch an ordinary one', async () => {
+  const rules = { ...delays, retries: { pausesMs: [100], deadLetterTopic: 'dlq.a' } };
+  const headers = [['__dlq.errors.delivery.count', '9'.repeat(15)] as const];
+  const batch = delayedBatch([{ value: 'dead', headers }, { value: 'waits' }], nowMs);
+  const { stored, marks } = await accept(batch, { delays: rules });
+  assert.deepEqual([marks, hasDelayMark(stored, 0)], [[recordMark.dead, recordMark.waiting], true]);
 });

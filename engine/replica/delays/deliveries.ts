@@ -54,6 +54,11 @@ export class Deliveries {
   private isBusy = false;
   private isStopped = false;
   private failures = 0;
+  /**
+   * The dead-letter topic may refuse one letter of a round and take those before it, which are then written again. So
+   * rounds begin with one record after a failure, and double.
+   */
+  private mostRecords = recordsAtOnce;
   private known: { readonly log: PartitionLog; readonly places: BatchPlaces } | undefined;
 
   constructor(options: DeliveriesOptions) {
@@ -100,8 +105,7 @@ export class Deliveries {
     this.isBusy = true;
     const { maxMessageBytes, segmentBytes } = target.validation;
     const mostBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
-    // The dead-letter topic may have a lower limit than this one.
-    const taken = index.takeDue(nowMs, this.failures > 0 ? 1 : recordsAtOnce, mostBytes, addedBytes);
+    const taken = index.takeDue(nowMs, this.mostRecords, mostBytes, addedBytes);
     const delivered: Delivered = (problem) => this.ended(taken, problem);
     if (this.known?.log !== target.log) this.known = { log: target.log, places: new Map() };
     readWaiting(target.log, this.known.places, taken, host.checksum, (error, records) => {
@@ -116,6 +120,7 @@ export class Deliveries {
   private ended(taken: readonly WaitingRecord[], problem: string | null): void {
     if (!this.isCurrent) return;
     const { index, host, target, areDead } = this.options;
+    this.mostRecords = problem === null ? Math.min(2 * this.mostRecords, recordsAtOnce) : 1;
     if (problem === null) {
       this.failures = 0;
       this.isBusy = false;

@@ -71,7 +71,7 @@ export class DeadLetterSender {
       this.write(topic, due, copiesDeadLetters ? logStartOffset : Number.POSITIVE_INFINITY, new Map());
       return;
     }
-    readPage(partition, { from, bound, maxBytes: mostBytes, reader: 'deadLetters' }, (page) => {
+    readPage(partition, { from, bound, maxBytes: mostBytes, readsCommitted: false }, (page) => {
       if (this.isClosed) return;
       if (typeof page === 'number') this.failed(`their records cannot be read: ${errorName(page)}`);
       else if (page.upTo === from) this.failed('their records cannot be read yet');

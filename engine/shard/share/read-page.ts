@@ -22,11 +22,11 @@ export interface PageRequest {
   readonly bound: number;
   /** The first batch is read however large it is. */
   readonly maxBytes: number;
-  /** Members get no records that wait for their time. */
-  readonly reader: 'members' | 'membersOfCommitted' | 'deadLetters';
+  /** The page is to name its aborted transactions. */
+  readonly readsCommitted: boolean;
 }
 
-/** Reads into the heap. `done` gets a page or an error code, and may be called at once. */
+/** Reads into the heap, without records that wait. `done` gets a page or an error code, and may be called at once. */
 export function readPage(
   partition: Partition,
   request: PageRequest,
@@ -34,7 +34,7 @@ export function readPage(
   tries = mostTries,
 ): void {
   const { log } = partition;
-  const { from, bound, maxBytes, reader } = request;
+  const { from, bound, maxBytes, readsCommitted } = request;
   const failed = (error: Error): void => {
     const isReplaced = partition.hasLeft(log, error) || (error instanceof LogError && error.reason === 'gone');
     if (isReplaced && tries > 1) readPage(partition, request, done, tries - 1);
@@ -44,13 +44,13 @@ export function readPage(
   const read = (location: ReadLocation): void => {
     const target = new Uint8Array(location.lengthBytes);
     log.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
-      const delays = reader === 'deadLetters' || lengthBytes === 0 ? null : partition.delays;
+      const delays = lengthBytes === 0 ? null : partition.delays;
       const bytes = target.subarray(0, delays?.hide(target, lengthBytes, from) ?? lengthBytes);
       const page = { from, upTo: nextOffset, bytes, aborted: [], hidesControl: delays !== null };
       if (error !== null) failed(error);
       else if (requiredBytes > target.length) read({ ...location, lengthBytes: requiredBytes, endOffset: -1 });
       else if (lengthBytes === 0) nothing(from);
-      else if (reader !== 'membersOfCommitted' || !log.mayHaveAborts) done(page);
+      else if (!readsCommitted || !log.mayHaveAborts) done(page);
       else
         log.abortedAmong(location, nextOffset, (fault, aborted) =>
           fault ? failed(fault) : done({ ...page, aborted }),

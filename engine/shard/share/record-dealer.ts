@@ -100,12 +100,11 @@ export class RecordDealer {
     const from = ahead.has(needed) ? ahead.upTo : needed;
     const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(seat.fetch)), seat.fetch.leftBytes);
     const { readsCommitted } = this;
-    const reader = readsCommitted ? 'membersOfCommitted' : 'members';
     const maxBytes = Math.max(leastReadBytes, guessBytes);
     let hasReturned = false;
     this.isReading = true;
     if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;
-    readPage(partition, { from, bound, maxBytes, reader }, (page) => {
+    readPage(partition, { from, bound, maxBytes, readsCommitted }, (page) => {
       if (!this.isClosed && readsCommitted === settings().readsCommitted) this.take(page, needed, bound);
       if (hasReturned) this.readEnded();
       else this.isReading = false;

@@ -9,6 +9,7 @@ import { utf8 } from '#engine/protocol/utf8-bytes.ts';
 import { recordsIn } from '#engine/share/dead-letters.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { delayedBatch } from '../../../../support/samples/delayed-batches.ts';
 import { queue, ShareWorld } from '../../../../support/worlds/share-world.ts';
 
 const { accept, release, reject } = acknowledgeType;
@@ -125,4 +126,33 @@ test('a topic that has not agreed gets no dead letters, and they are archived wh
   await world.pass(5_000);
   assert.deepEqual(await lettersIn(world), []);
   assert.equal((await world.stored()).startOffset, 1);
+});
+
+test('a dead letter does not copy a record that waits for its time between two that were given up', async () => {
+  const world = await ShareWorld.start({ configs: copying, topicConfigs: { 'millrace.delayed.delivery': 'true' } });
+  world.createTopic(topic, enabled);
+  for (const record of [{ value: 'one' }, { value: 'early', afterMs: 3_600_000 }, { value: 'two' }]) {
+    await world.produce(delayedBatch([record], world.group.clock.wallMs()));
+  }
+  const member = world.member('a');
+  for (const count of [1, 2]) {
+    assert.equal(await member.take(waiting), `0-2x${count}`);
+    await world.pass(30_000);
+  }
+  assert.deepEqual(
+    (await lettersIn(world)).flatMap(({ value }) => value ?? []),
+    ['one', 'two'],
+  );
+});
+
+test('a retry topic does not write its dead letters over and over because a later one is refused', async () => {
+  const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
+  world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
+  const values = Array.from({ length: 40 }, (_, index) => `v${index}`);
+  const records = [...values, 'x'.repeat(1000)].map((value) => ({ value }));
+  await world.produce(delayedBatch(records, world.group.clock.wallMs()));
+  for (let round = 0; round < 100; round++) await world.pass(100);
+  const written = (await lettersIn(world)).map(({ value }) => value);
+  assert.deepEqual([...new Set(written)], values);
+  assert.ok(written.length <= 3 * values.length, `${written.length} letters`);
 });

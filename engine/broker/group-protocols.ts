@@ -1,5 +1,4 @@
 import { errorCode, errorMessage } from '../protocol/errors.ts';
-import { isWritable } from '../protocol/utf8.ts';
 import type { BrokerServices } from './services.ts';
 
 /** Whether the consumer protocol is switched on, for the cluster and on this broker. */
@@ -13,10 +12,18 @@ export function servesShareGroups(services: Pick<BrokerServices, 'cluster'>): bo
   return services.cluster().features.some(({ name, level }) => name === 'share.version' && level > 0);
 }
 
+/** The id is part of the key of every share partition, so a small request costs its length for each partition. */
+const longestShareGroupId = 500;
+
+export function shareGroupIdFault(groupId: string): string | null {
+  if (groupId.length <= longestShareGroupId) return null;
+  return `The id of a share group may have ${longestShareGroupId} characters at most.`;
+}
+
 /** The error code for a request about the offsets of a share group that cannot exist; otherwise 0. */
 export function shareGroupRefusal(services: BrokerServices, groupId: string): number {
   if (!servesShareGroups(services)) return errorCode.UNSUPPORTED_VERSION;
-  return groupId === '' || !isWritable(groupId) ? errorCode.INVALID_GROUP_ID : 0;
+  return groupId === '' || shareGroupIdFault(groupId) !== null ? errorCode.INVALID_GROUP_ID : 0;
 }
 
 /** Whether streams groups are switched on, for the cluster and on this broker. */

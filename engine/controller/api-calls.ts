@@ -38,11 +38,17 @@ interface DecidedApi {
 const forEver = () => Number.POSITIVE_INFINITY;
 const ownTimeout = (request: { readonly timeoutMs: number }) => request.timeoutMs;
 
+const ofRetryTopics = [
+  needs('Read', 'Topic', 'to give it a dead-letter topic'),
+  needs('Write', 'Topic', 'for that dead-letter topic'),
+];
+
 const mayAlterConfigs = checkedBy(
   checkAlterConfigs,
   needs('AlterConfigs', 'Topic'),
   needs('AlterConfigs', 'Group'),
   needs('AlterConfigs', 'Cluster', 'for brokers and client metrics'),
+  ...ofRetryTopics,
 );
 
 /**
@@ -56,6 +62,7 @@ export const decidedApis: readonly DecidedApi[] = [
       checkCreateTopics,
       needs('Create', 'Topic', 'unless Create on Cluster is allowed'),
       needs('DescribeConfigs', 'Topic', 'to be told the configuration of the new topic'),
+      ...ofRetryTopics,
     ),
     load: async () => {
       const { createTopics, refuseCreateTopics } = await import('./apis/19-create-topics.ts');

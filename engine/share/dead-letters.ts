@@ -1,6 +1,7 @@
 import { type Compression, type CompressionCodec, compressionCodec } from '../base/codec.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { deadLetterHeader } from '../protocol/dead-letter-headers.ts';
+import { delayHeader } from '../protocol/delay-headers.ts';
 import type { RecordHeader } from '../protocol/records/batch-builder.ts';
 import { batchCodec, batchIsControl, batchSizeBytes } from '../protocol/records/batch-view.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
@@ -12,7 +13,8 @@ import type { GivenUp } from './share-partition.ts';
 
 /** A shard inflates no more than this to copy a record. */
 const mostInflatedBytes = 32 * 1024 * 1024;
-const ownHeaders: ReadonlySet<string> = new Set(Object.values(deadLetterHeader));
+/** These say where a letter is sent back to, so a producer must not be able to set them. */
+const ownHeaders: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), delayHeader.retryPlace]);
 
 /** A dead letter, or the record that it copies. */
 export interface Letter {

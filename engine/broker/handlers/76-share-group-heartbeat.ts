@@ -4,7 +4,7 @@ import type { ShareGroupHeartbeatResponse } from '../../protocol/generated/share
 import type { Init } from '../../protocol/types.ts';
 import { isWritable } from '../../protocol/utf8.ts';
 import { callGroup } from '../ask-groups.ts';
-import { servesShareGroups } from '../group-protocols.ts';
+import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -20,7 +20,7 @@ export function handleShareGroupHeartbeat(
 ): void {
   const { version, identity } = context;
   const caller = { clientId: context.clientId ?? '', clientHost: `/${identity.host}`, version };
-  const fault = faultOf(request, caller.clientId);
+  const fault = shareGroupIdFault(request.groupId) ?? faultOf(request, caller.clientId);
   if (!servesShareGroups(services)) respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
   else if (fault !== null) respond({ errorCode: errorCode.INVALID_REQUEST, errorMessage: fault });
   else {
@@ -39,5 +39,5 @@ function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string 
   const names = subscribedTopicNames ?? [];
   if (memberEpoch === 0 && names.length === 0) return 'SubscribedTopicNames must be set in first request.';
   // Invalid UTF-8 grows when it is decoded, and may then no longer fit a record or an answer.
-  return [groupId, rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A text is too long.';
+  return [rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A text is too long.';
 }

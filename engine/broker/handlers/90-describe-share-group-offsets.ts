@@ -48,7 +48,7 @@ async function describeAll(
   const groups: Group[] = [];
   let left = mostPartitions;
   for (const { groupId, topics: named } of request.groups) {
-    const refused = shareGroupRefusal(services, groupId);
+    const refused = left < 0 ? errorCode.INVALID_REQUEST : shareGroupRefusal(services, groupId);
     const topics = refused !== 0 ? refused : (named ?? (await topicsWithState(groupId, context, services)));
     if (typeof topics !== 'number') for (const { partitions } of topics) left -= partitions.length;
     const code = typeof topics === 'number' ? topics : errorCode.INVALID_REQUEST;

@@ -9,7 +9,7 @@ import {
   succeeded,
 } from '../../protocol/share-calls.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
-import { servesShareGroups } from '../group-protocols.ts';
+import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -48,7 +48,9 @@ export function groupRefusal(
 ): ShareOutcome | null {
   if (!servesShareGroups(services)) return { errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage: null };
   if (groupId === null) return refusal(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
-  return context.access.allows(operation, 'Group', groupId) ? null : refusal(errorCode.GROUP_AUTHORIZATION_FAILED);
+  if (!context.access.allows(operation, 'Group', groupId)) return refusal(errorCode.GROUP_AUTHORIZATION_FAILED);
+  const fault = shareGroupIdFault(groupId);
+  return fault === null ? null : refusal(errorCode.INVALID_REQUEST, fault);
 }
 
 export function memberRefusal({ memberId }: ShareRequest): ShareOutcome | null {

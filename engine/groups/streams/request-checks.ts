@@ -6,7 +6,7 @@ import { type Refusal, refusal } from '../consumer/refusal.ts';
 import type { Ready } from './layout.ts';
 import { streamsLimits } from './limits.ts';
 import { roles, type TaskLists, taskOf } from './tasks.ts';
-import { topologyFault } from './topology.ts';
+import { idsFault, topologyFault } from './topology.ts';
 
 export const invalidRequest = (reason: string): Refusal => refusal(errorCode.INVALID_REQUEST, reason);
 
@@ -43,6 +43,7 @@ export function heartbeatFault(request: Request, clientId: string): Refusal | nu
     blankFault({ MemberId, GroupId, InstanceId, RackId }) ??
     (request.memberEpoch === 0 ? joinFault(request) : laterFault(request)) ??
     lengthFault([request, clientId]) ??
+    idsFault(roles.flatMap((role) => request[`${role}Tasks`] ?? [])) ??
     offsetsFault(request.taskOffsets ?? []) ??
     offsetsFault(request.taskEndOffsets ?? []);
   if (fault !== null) return invalidRequest(fault);
@@ -68,6 +69,8 @@ function laterFault(request: Request): string | null {
 
 function offsetsFault(offsets: NonNullable<Request['taskOffsets']>): string | null {
   if (offsets.length > streamsLimits.tasks) return `Offsets of ${streamsLimits.tasks} tasks can be reported at most.`;
+  const fault = idsFault(offsets);
+  if (fault !== null) return fault;
   const seen = new Set<string>();
   for (const { subtopologyId, partition } of offsets) {
     const task = taskOf(subtopologyId, partition);

@@ -75,15 +75,19 @@ export function topologyFault(topology: Topology): string | null {
   for (const part of subtopologies) {
     if (ids.has(part.subtopologyId)) return `The topology has subtopology ${part.subtopologyId} twice.`;
     ids.add(part.subtopologyId);
-    const fault = subtopologyFault(part);
+    const fault = idsFault([part]) ?? subtopologyFault(part);
     if (fault !== null) return fault;
   }
   return null;
 }
 
+export function idsFault(parts: readonly { readonly subtopologyId: string }[]): string | null {
+  const most = streamsLimits.subtopologyIdLength;
+  const isTooLong = parts.some(({ subtopologyId }) => subtopologyId.length > most);
+  return isTooLong ? `The id of a subtopology may have ${most} characters at most.` : null;
+}
+
 function subtopologyFault(part: Subtopology): string | null {
-  if (part.subtopologyId.length > streamsLimits.subtopologyIdLength)
-    return `The id of a subtopology may have ${streamsLimits.subtopologyIdLength} characters at most.`;
   for (const { name, partitions } of part.stateChangelogTopics) {
     if (partitions !== 0)
       return `Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`;

@@ -90,7 +90,7 @@ export function parseType(name: string, text: string | null, type: ConfigType): 
 }
 
 /** Java's String.trim: everything up to and including the space goes. */
-function trim(text: string): string {
+export function trim(text: string): string {
   let start = 0;
   let end = text.length;
   while (start < end && text.charCodeAt(start) <= 0x20) start++;

@@ -11,6 +11,7 @@ import type { Access } from '../access.ts';
 import { type AclOperation, clusterName } from '../acl-codes.ts';
 import { type Authorisation, checkedBy, needs } from './authorisation.ts';
 import { type Check, divide, inOrder } from './check.ts';
+import { type ConfigEntry, deadLetterRefusal, mayNameDeadLetterTopic } from './retry-topics.ts';
 
 const clusterRefused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
@@ -112,8 +113,20 @@ export function alterRefusalMessage(code: number): string | null {
   return code === clusterRefused ? null : errorMessage(code);
 }
 
+interface AlteredResource extends ConfigResource {
+  readonly configs: readonly ConfigEntry[];
+}
+
 interface AlterConfigsRequest {
-  readonly resources: readonly ConfigResource[];
+  readonly resources: readonly AlteredResource[];
+}
+
+function alterRefusal(access: Access, resource: AlteredResource) {
+  const { resourceType, resourceName, configs } = resource;
+  const code = configRefusal(access, 'AlterConfigs', resource);
+  if (code !== 0) return { errorCode: code, errorMessage: alterRefusalMessage(code) };
+  if (resourceType !== configResourceType.topic || mayNameDeadLetterTopic(access, resourceName, configs)) return null;
+  return { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: deadLetterRefusal };
 }
 
 interface AlterConfigsResponse {
@@ -125,15 +138,12 @@ interface AlterConfigsResponse {
 
 /** AlterConfigs and IncrementalAlterConfigs. */
 export const checkAlterConfigs: Check<AlterConfigsRequest, AlterConfigsResponse> = (request, { access }) => {
-  const codes = new Map(
-    request.resources.map((resource) => [resource, configRefusal(access, 'AlterConfigs', resource)]),
-  );
-  const { allowed, refused } = divide(request.resources, (resource) => codes.get(resource) === 0);
+  const refusals = new Map(request.resources.map((resource) => [resource, alterRefusal(access, resource)]));
+  const { allowed, refused } = divide(request.resources, (resource) => refusals.get(resource) === null);
   if (refused.length === 0) return { request };
   const answers = refused.map((resource) => {
     const { resourceType, resourceName } = resource;
-    const code = codes.get(resource)!;
-    return { errorCode: code, errorMessage: alterRefusalMessage(code), resourceType, resourceName };
+    return { ...refusals.get(resource)!, resourceType, resourceName };
   });
   const complete = ({ responses = [], ...rest }: Init<AlterConfigsResponse>) => ({
     ...rest,

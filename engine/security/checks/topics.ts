@@ -17,6 +17,7 @@ import type { OffsetForLeaderEpochResponse } from '../../protocol/generated/offs
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
+import { deadLetterRefusal, mayNameDeadLetterTopic } from './retry-topics.ts';
 
 const refused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 const inWords = 'Authorization failed.';
@@ -90,15 +91,17 @@ const metadataTopic = '__cluster_metadata';
 
 export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse> = (request, { access, version }) => {
   const mayCreateAll = access.allows('Create', 'Cluster', clusterName, 'ifAllowed');
-  const { allowed, refused: others } = divide(
-    request.topics,
-    ({ name }) => mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name),
-  );
-  const answers = Array.from(new Set(others.map(({ name }) => name)), (name) => ({
+  const reasons = new Map<string, string>();
+  for (const { name, configs } of request.topics) {
+    if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name))) reasons.set(name, inWords);
+    else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterRefusal);
+  }
+  const allowed = request.topics.filter(({ name }) => !reasons.has(name));
+  const answers = Array.from(reasons, ([name, errorMessage]) => ({
     name,
     topicId: zeroUuid,
     errorCode: refused,
-    errorMessage: inWords,
+    errorMessage,
   }));
   const seen = (topic: Init<CreatableTopicResult>): Init<CreatableTopicResult> => {
     const { name = '', errorCode: code = 0 } = topic;

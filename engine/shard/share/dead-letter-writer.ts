@@ -4,6 +4,7 @@ import { ProduceCall, type ProducePort } from '../../broker/ports.ts';
 import type { InternalTopic } from '../../broker/services.ts';
 import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { trim } from '../../metadata/config/types.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/produce-request.js';
@@ -18,6 +19,9 @@ const replicationTimeoutMs = 20_000;
 /** The limit of a batch of dead letters, unless its topic has a lower one or a single letter is larger. */
 const mostBatchBytes = 1024 * 1024;
 const enableKey = 'errors.deadletterqueue.group.enable';
+const nameKey = 'errors.deadletterqueue.topic.name';
+/** A dead-letter topic may be a retry topic that has one of its own, and so on, this often. */
+const longestChain = 8;
 
 /** Null: all is committed. Otherwise why not; some of the letters may have been written. */
 export type LettersWritten = (problem: string | null) => void;
@@ -90,7 +94,19 @@ export class DeadLetterWriter {
       return mayCreate ? null : `the topic ${topic} does not exist: create it with ${enableKey}=true`;
     }
     const isEnabled = this.options.overridesOf(topicRow).get(enableKey)?.trim().toLowerCase() === 'true';
-    return isEnabled ? null : `the topic ${topic} does not have ${enableKey}=true`;
+    if (!isEnabled) return `the topic ${topic} does not have ${enableKey}=true`;
+    if (this.chainEnds(topicRow)) return null;
+    return `${nameKey} leads from ${topic} in a circle, or through more than ${longestChain} topics`;
+  }
+
+  /** In a circle one letter would be written again and again, until the disk is full. */
+  private chainEnds(topicRow: number): boolean {
+    const { metadata, overridesOf } = this.options;
+    let row = topicRow;
+    for (let length = 0; row >= 0 && length < longestChain; length++) {
+      row = metadata.topics.findByNameString(trim(overridesOf(row).get(nameKey) ?? ''));
+    }
+    return row < 0;
   }
 
   private create(name: string, done: LettersWritten): void {

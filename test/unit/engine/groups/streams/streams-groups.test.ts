@@ -174,3 +174,15 @@ test('a heartbeat that waits behind a write keeps its member, even if the sessio
   while (world.held.length > 0) world.release();
   assert.equal(world.describe().members?.length, 2);
 });
+
+test('long ids of subtopologies are refused before the name of a task is made of them', () => {
+  const world = new StreamsWorld();
+  const a = world.thread('a');
+  world.rounds(a);
+  const subtopologyId = 'x'.repeat(streamsLimits.subtopologyIdLength + 1);
+  const claims = { activeTasks: [{ subtopologyId, partitions: [0] }], standbyTasks: [], warmupTasks: [] };
+  for (const fields of [claims, { taskOffsets: [{ subtopologyId, partition: 0, offset: 0n }] }]) {
+    const { response } = world.call(world.heartbeatOf({ ...a.heartbeat(), ...fields }));
+    assert.match(response.errorMessage!, /The id of a subtopology may have/);
+  }
+});

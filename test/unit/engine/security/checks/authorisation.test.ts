@@ -67,12 +67,16 @@ function successful<T>(message: T): T {
   return Object.fromEntries(fields);
 }
 
-const configResources = [2, 4, 32].map((resourceType) => ({ resources: [{ resourceType, resourceName: 'x' }] }));
+const configs = [{ name: 'errors.deadletterqueue.topic.name', value: 'dlq.x' }];
+const configResources = [2, 4, 32].map((resourceType) => ({
+  resources: [{ resourceType, resourceName: 'x', configs }],
+}));
 
 /** Values that the generated samples lack. */
 const variants: Readonly<Record<number, readonly object[]>> = {
   [apiKey.FindCoordinator]: [{ keyType: 0 }, { keyType: 1 }, { keyType: 2 }],
   [apiKey.InitProducerId]: [{}, { transactionalId: null }],
+  [apiKey.CreateTopics]: [{}, { topics: [{ name: 'x', configs }] }],
   [apiKey.AlterConfigs]: configResources,
   [apiKey.IncrementalAlterConfigs]: configResources,
 };

@@ -37,6 +37,7 @@ function batchOf(world: ShareWorld, values: readonly string[]): BatchBuilder {
   const headers = [
     { key: utf8('trace'), value: utf8('t') },
     { key: utf8('__dlq.errors.offset'), value: utf8('99') },
+    { key: utf8('millrace.retry.place'), value: utf8('payments/0/0') },
   ];
   for (const value of values) builder.append(world.group.clock.wallMs(), utf8('k'), utf8(value), headers);
   return builder;
@@ -82,6 +83,7 @@ test('a dead letter copies its record, also from a compressed batch, unless the 
     ['two', null, ...'abcdefgh'],
   );
   assert.deepEqual([letters[0]!.key, letters[0]!.trace, letters[0]!.offset], ['k', 't', '1']);
+  assert.equal(letters[0]!['millrace.retry.place'], undefined, 'a producer chose the topic for a replay');
 });
 
 test('dead letters wait for their topic however long, through a change of leader and the loss of their records', async () => {
@@ -155,4 +157,16 @@ test('a retry topic does not write its dead letters over and over because a late
   const written = (await lettersIn(world)).map(({ value }) => value);
   assert.deepEqual([...new Set(written)], values);
   assert.ok(written.length <= 3 * values.length, `${written.length} letters`);
+});
+
+test('dead-letter topics that name each other in a circle get no letters', async () => {
+  const world = await ShareWorld.start({ configs: bare });
+  world.createTopic(topic, { ...enabled, 'errors.deadletterqueue.topic.name': 'dlq.other' });
+  world.createTopic('dlq.other', { ...enabled, 'errors.deadletterqueue.topic.name': topic });
+  await world.produce(1);
+  const member = world.member('a');
+  await member.take(waiting);
+  await member.settle([0, 0, reject]);
+  await world.pass(5_000);
+  assert.match((await world.progress())!.deadLetterProblem!, /leads from dlq.jobs in a circle/);
 });

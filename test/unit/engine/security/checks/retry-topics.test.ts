@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configResourceType } from '#engine/metadata/config/codes.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { CreateTopicsRequest } from '#engine/protocol/generated/create-topics-request.js';
+import { freeAccess } from '#engine/security/access.ts';
+import type { CheckContext } from '#engine/security/checks/check.ts';
+import { checkAlterConfigs } from '#engine/security/checks/cluster.ts';
+import { deadLetterRefusal } from '#engine/security/checks/retry-topics.ts';
+import { checkCreateTopics } from '#engine/security/checks/topics.ts';
+
+const naming = (value: string | null) => [{ name: 'errors.deadletterqueue.topic.name', value }];
+
+function denying(denied: string): CheckContext {
+  const allows = (operation: string, _resource: string, name: string): boolean => `${operation} ${name}` !== denied;
+  return { access: { ...freeAccess, isFree: false, allows }, version: 7 } as unknown as CheckContext;
+}
+
+/** How many entries go on to the controller, and the refusals. */
+function created(value: string | null, denied: string) {
+  const request = { topics: [{ name: 'retries', configs: naming(value) }] } as unknown as CreateTopicsRequest;
+  const checked = checkCreateTopics(request, denying(denied));
+  assert.ok('request' in checked);
+  return [checked.request.topics.length, checked.complete!({}).topics!.map((one) => [one.errorCode, one.errorMessage])];
+}
+
+function altered(value: string | null, denied: string, resourceType: number = configResourceType.topic) {
+  const resources = [{ resourceType, resourceName: 'retries', configs: naming(value) }];
+  const checked = checkAlterConfigs({ resources }, denying(denied));
+  assert.ok('request' in checked);
+  const answers = checked.complete?.({}).responses ?? [];
+  return [checked.request.resources.length, answers.map((one) => [one.errorCode, one.errorMessage])];
+}
+
+const passed = [1, []];
+
+test('only a client that may read a topic and write its dead-letter topic may join the two', () => {
+  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, deadLetterRefusal]]];
+  for (const change of [created, altered]) {
+    assert.deepEqual(change('dlq.a', 'Write dlq.b'), passed);
+    assert.deepEqual(change('dlq.a', 'Write dlq.a'), refused);
+    assert.deepEqual(change('\u0001dlq.a ', 'Write dlq.a'), refused);
+    assert.deepEqual(change('dlq.a', 'Read retries'), refused);
+    for (const none of ['', null]) assert.deepEqual(change(none, 'Read retries'), passed);
+  }
+});
+
+test('the dead-letter topic of a share group needs only AlterConfigs on the group, as in Apache Kafka', () => {
+  assert.deepEqual(altered('dlq.a', 'Write dlq.a', configResourceType.group), passed);
+});

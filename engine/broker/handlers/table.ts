@@ -100,6 +100,7 @@ import { orLoad, orUnreadTimes } from './watch-fields.ts';
 import { withDirectories } from './with-directories.ts';
 
 const readGroup = needs('Read', 'Group');
+const createInternalTopic = { ...needs('Create', 'Topic', 'if it creates the topic'), isInHandler: true } as const;
 const describeGroup = needs('Describe', 'Group');
 const describeTopic = needs('Describe', 'Topic');
 const writeId = needs('Write', 'TransactionalId');
@@ -331,12 +332,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.StreamsGroupHeartbeat,
-    authorise: checkedBy(
-      checkStreamsGroupHeartbeat,
-      readGroup,
-      describeTopic,
-      needs('Create', 'Topic', 'if it creates the topic'),
-    ),
+    authorise: checkedBy(checkStreamsGroupHeartbeat, readGroup, describeTopic, createInternalTopic),
     handler: decoded(handleStreamsGroupHeartbeat),
   },
   {

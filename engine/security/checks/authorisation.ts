@@ -7,6 +7,8 @@ export interface Permission {
   readonly resource: AclResource;
   /** The condition under which it is needed; absent: always. */
   readonly when?: string;
+  /** The request does not show whether it is needed, so the handler asks for it, not the check. */
+  readonly isInHandler?: true;
 }
 
 /** What a client needs to send requests of one API, and the check of it. docs/apis.md is made from `needs`. */

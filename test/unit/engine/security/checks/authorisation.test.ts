@@ -131,7 +131,7 @@ async function askedBy(key: number, check: AnyCheck): Promise<ReadonlySet<string
 /** The permissions that a row names beside the operation on each resource: 'unless Create on Cluster is allowed'. */
 function namedBy({ needs }: Authorisation): Set<string> {
   const named = new Set<string>();
-  for (const { operation, resource, when } of needs) {
+  for (const { operation, resource, when } of needs.filter(({ isInHandler }) => !isInHandler)) {
     named.add(`${operation} on ${resource}`);
     for (const [, other] of when?.matchAll(/unless (\w+ on (?:some )?\w+) is allowed/g) ?? []) {
       named.add(other!.replace('some topic', 'some Topic'));

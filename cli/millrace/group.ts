@@ -64,6 +64,10 @@ export function addGroup(program: Command, context: Context): void {
       });
     });
 
+  addChanges(group, context);
+}
+
+function addChanges(group: Command, context: Context): void {
   group
     .command('reset <name>')
     .description('set the offsets of a group without members to another place in a topic')

@@ -89,7 +89,7 @@ if (bundler !== null) {
   // V8 keeps the bytecode of a script that has run (workers/cached-embedded.ts).
   await bundler.build({
     ...common,
-    entryPoints: ['embed/index.ts', 'embed/queue.ts', 'workers/embedded.ts', 'workers/cached-embedded.ts'],
+    entryPoints: ['embed/bundled.ts', 'workers/embedded.ts', 'workers/cached-embedded.ts'],
     format: 'cjs',
     supported: { 'dynamic-import': false },
     outExtension: { '.js': '.cjs' },
@@ -98,8 +98,11 @@ if (bundler !== null) {
   });
   const ofConsole = await buildConsole(join(partial, 'console'));
   writeFileSync(join(partial, 'licences.txt'), licenceTexts([...Object.keys(metafile.inputs), ...ofConsole]));
-  for (const name of packageEntries)
+  for (const [name, exported] of Object.entries(packageEntries)) {
+    const lines = exported.map((each) => `exports.${each} = require('./bundled.cjs').${each};\n`);
+    writeFileSync(join(partial, `embed/${name}.cjs`), lines.join(''));
     writeFileSync(join(partial, `embed/${name}.js`), `export * from './${name}.cjs';\n`);
+  }
   writePackageTypes(join(partial, 'embed'));
   for (const [path, stamp] of stamps) writeFileSync(join(partial, relative('dist', path)), stamp);
   rmSync(dist, { recursive: true, force: true });

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { repositoryRoot } from './source-files.ts';
 
-/** Files in embed/ that package.json exports. */
-export const packageEntries = ['index', 'queue'];
+/** Files in embed/ that package.json exports, each with its functions. */
+export const packageEntries = { index: ['startBroker', 'startCluster'], queue: ['openQueue'] };
+const entries = Object.keys(packageEntries);
 
 const options = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--noCheck', '--skipLibCheck'];
 const language = ['--module', 'nodenext', '--target', 'esnext', '--types', 'node', '--allowImportingTsExtensions'];
@@ -33,9 +34,9 @@ function declarationsOf(name: string, folder: string, found = new Map<string, st
 export function writePackageTypes(folder: string): void {
   const made = mkdtempSync(join(tmpdir(), 'millrace-types-'));
   try {
-    const files = [...packageEntries.map((name) => `embed/${name}.ts`), '--outDir', made, '--rootDir', '.'];
+    const files = [...entries.map((name) => `embed/${name}.ts`), '--outDir', made, '--rootDir', '.'];
     execFileSync('node_modules/.bin/tsc', [...options, ...language, ...files], { cwd: repositoryRoot });
-    for (const [name, text] of packageEntries.flatMap((entry) => [...declarationsOf(entry, join(made, 'embed'))]))
+    for (const [name, text] of entries.flatMap((entry) => [...declarationsOf(entry, join(made, 'embed'))]))
       for (const [ending, imported] of endings)
         writeFileSync(join(folder, name + ending), text.replaceAll(/(from '\.\/[\w-]+)\.ts'/g, `$1${imported}'`));
   } finally {

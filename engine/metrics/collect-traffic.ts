@@ -1,5 +1,7 @@
-import { apiRow } from '../protocol/api-table.ts';
+// Not the table of APIs, which would bring every codec into the thread for metrics.
+
 import { errorName } from '../protocol/errors.ts';
+import { apiRows } from '../protocol/generated/api-rows.js';
 import {
   type CounterName,
   cellStart,
@@ -152,5 +154,7 @@ export function countAll(times: Float64Array): number {
 function apiName(apiKey: number): string {
   if (apiKey === fetchConsumerKey) return 'FetchConsumer';
   if (apiKey === fetchFollowerKey) return 'FetchFollower';
-  return apiRow(apiKey)?.name ?? String(apiKey);
+  return apiNames.get(apiKey) ?? String(apiKey);
 }
+
+const apiNames = new Map(apiRows.map(({ key, name }) => [key, name]));

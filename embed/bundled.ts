@@ -1,0 +1,9 @@
+/** All that the package exports, for one bundle: two would each hold the client and its codecs. */
+import type { Queue, QueueOptions } from './queue-types.ts';
+
+export { startBroker, startCluster } from './index.ts';
+
+/** Tests that only start a broker do not load the queue. */
+export async function openQueue(options: QueueOptions): Promise<Queue> {
+  return (await import('./queue.ts')).openQueue(options);
+}

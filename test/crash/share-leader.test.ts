@@ -30,6 +30,29 @@ const configs = Object.entries({
   'errors.deadletterqueue.copy.record.enable': 'true',
 }).map(([name, value]) => ({ name, value }));
 
+/**
+ * The offsets that one leader delivered. On a slow machine a lock can run out, so a record may come again: but only
+ * with a higher delivery count, and never after its acknowledgement was confirmed.
+ */
+function deliveredOffsets(lines: readonly string[]): number[] {
+  const counts = new Map<number, number>();
+  const finished = new Set<number>();
+  const polled: number[] = [];
+  for (const line of lines) {
+    if (line === 'confirmed') for (const offset of polled.splice(0)) finished.add(offset);
+    else if (line === 'failed') polled.length = 0;
+    else {
+      const [offset, deliveryCount] = line.split('x').map(Number);
+      assert.ok(!finished.has(offset), `${line} came after its acknowledgement: ${lines}`);
+      assert.ok(deliveryCount > (counts.get(offset) ?? 0), `${line} came again without being counted: ${lines}`);
+      counts.set(offset, deliveryCount);
+      polled.push(offset);
+    }
+  }
+  assert.ok(finished.size > 0, `no acknowledgement was confirmed: ${lines}`);
+  return [...counts.keys()].sort((a, b) => a - b);
+}
+
 test('after kill -9 of the leader its locked records come again, finished ones do not, and no dead letter is lost', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cluster = await TestCluster.start(
@@ -64,14 +87,17 @@ test('after kill -9 of the leader its locked records come again, finished ones d
   assert.deepEqual(await ended, [0, null], errors);
 
   const upTo = (first: number, end: number): number[] => Array.from({ length: end - first }, (_, n) => first + n);
-  const offsets = output.match(/^\d+$/gm)!.map(Number);
-  assert.deepEqual(offsets.slice(0, 40), upTo(0, 40));
-  assert.deepEqual(new Set(offsets.slice(40)), new Set(upTo(20, count + 1)));
+  const lines = output.match(/^(\d+x\d+|confirmed|failed)$/gm)!;
+  const firstTime = (first: number, end: number): string[] => upTo(first, end).map((offset) => `${offset}x1`);
+  const early = [...firstTime(0, 20), 'confirmed', ...firstTime(20, 40), 'failed'];
+  assert.deepEqual(lines.slice(0, early.length), early);
+  assert.deepEqual(deliveredOffsets(lines.slice(early.length)), upTo(20, count + 1));
   const letters = await eventually(async () => {
     const { partitions } = await client.admin.topic('dlq.jobs');
     const { leader } = partitions[0]!;
     return leader > 1 && fetchAll(cluster.portOf(leader), 'dlq.jobs', 0);
   });
+  // A letter whose write got no answer is written again, so only the set is certain.
   const rejected = upTo(0, count).filter((n) => n % 10 === 9);
   assert.deepEqual(new Set(letters.map(({ value }) => value)), new Set(rejected.map((n) => `job ${n}`)));
 });

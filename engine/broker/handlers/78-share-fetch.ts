@@ -114,8 +114,9 @@ function serve(call: Call, session: MemberSession): void {
 /** False: the session has no room for its partitions. */
 function update({ request, services }: Call, session: MemberSession): boolean {
   for (const { topicId, partitions } of request.topics) {
-    for (const { partitionIndex } of partitions) {
-      if (!services.shares.sessions.addPartition(session, topicId, partitionIndex)) return false;
+    for (const { partitionIndex: partition } of partitions) {
+      const isLed = (): boolean => typeof sharePlace(services, { topicId, partition }) !== 'number';
+      if (!services.shares.sessions.addPartition(session, topicId, partition, isLed)) return false;
     }
   }
   if (request.shareSessionEpoch === shareEpoch.open) return true;

@@ -5,6 +5,8 @@ export const shareEpoch = { open: 0, close: -1 } as const;
 
 /** The partitions in all sessions of a shard. */
 const mostPartitions = 250_000;
+/** Beyond this number a session gets only partitions that are led here, so that made-up ones keep nobody out. */
+const mostForAnyPartition = mostPartitions / 2;
 
 export interface PartitionById {
   readonly topicId: TopicId;
@@ -93,12 +95,14 @@ export class ShareSessions {
   }
 
   /** False: there is no room for another partition. */
-  addPartition(session: MemberSession, topicId: TopicId, partition: number): boolean {
+  addPartition(session: MemberSession, topicId: TopicId, partition: number, isLed: () => boolean): boolean {
     const key = partitionKey(topicId, partition);
     const known = session.partitions.get(key);
     if (known?.isForgotten === false) return true;
-    if (known === undefined && this.partitionCount >= mostPartitions) return false;
-    if (known === undefined) this.partitionCount += 1;
+    if (known === undefined) {
+      if (this.partitionCount >= (isLed() ? mostPartitions : mostForAnyPartition)) return false;
+      this.partitionCount += 1;
+    }
     session.partitions.set(key, { topicId, partition, mustTell: true, isForgotten: false });
     return true;
   }

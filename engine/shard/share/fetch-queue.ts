@@ -16,8 +16,12 @@ export class FetchQueue {
     return this.tickets.size;
   }
 
+  has(memberId: string): boolean {
+    return this.tickets.has(memberId);
+  }
+
   join(memberId: string): void {
-    if (!this.tickets.has(memberId)) this.toEnd(memberId);
+    if (!this.has(memberId)) this.toEnd(memberId);
   }
 
   add(seat: Seat): void {

@@ -17,6 +17,10 @@ import type { FetchSource, Seat } from './waiting-fetch.ts';
 
 /** Without a fetch for so long, the bytes that were read ahead are dropped. */
 const keepsBytesMs = 5_000;
+/** Without a fetch for so long, the group may have expelled its members although their sessions stay. */
+const trustsStateMs = 5_000;
+/** Fetches wait so long for a check of the state. After that they may end without records. */
+const waitsForCheckMs = 1_000;
 /** Without a fetch for so long, members are forgotten: the shard of their sessions may have died. */
 const keepsMembersMs = 5 * 60_000;
 
@@ -98,6 +102,7 @@ export class LedShare implements FetchSource {
   /** A fetch names the partition. It may be full before it asks here. */
   join(memberId: string, nowMs: number): void {
     this.lastFetchMs = nowMs;
+    if (this.loaded !== undefined && !this.queue.has(memberId)) this.loaded.state.isInDoubt = true;
     this.queue.join(memberId);
   }
 
@@ -151,6 +156,7 @@ export class LedShare implements FetchSource {
     const { loaded, queue } = this;
     const idleMs = queue.seats.length > 0 ? 0 : nowMs - this.lastFetchMs;
     if (idleMs > keepsMembersMs) queue.forgetMembers();
+    if (idleMs > trustsStateMs && loaded !== undefined) loaded.state.isInDoubt = true;
     if (idleMs > keepsBytesMs) loaded?.dealer.ahead.clear();
     this.work();
     if (this.isSpent) this.end(notLoaded);
@@ -218,17 +224,17 @@ export class LedShare implements FetchSource {
     });
   }
 
-  private begin({ stateEpoch, startOffset, stateBatches }: StateRead, from: number): void {
+  private begin(first: StateRead, from: number): void {
     const { host, key, partition, queue, settings } = this;
     const { clock, aheads } = host;
     const records = new SharePartition(from, settings);
-    records.restore(stateBatches, clock.monotonicMs(), this.earlier);
+    records.restore(first.stateBatches, clock.monotonicMs(), this.earlier);
     this.earlier = undefined;
     // A start that was only chosen is stored at once. Another leader would choose a later one, and skip records.
-    if (startOffset < 0) records.hasChanges = true;
+    if (first.startOffset < 0) records.hasChanges = true;
     const resume = (): void => this.work();
     const state = new StoredState({
-      ...{ client: host.states, clock, key, stateEpoch, records, written: resume },
+      ...{ client: host.states, clock, key, first, records, written: resume },
       leaderEpoch: () => this.leaderEpoch,
       refused: (outcome) => this.refused(outcome),
     });
@@ -263,7 +269,9 @@ export class LedShare implements FetchSource {
       return;
     }
     const { records, state, dealer, letters } = loaded;
-    if (state.isFailing) queue.settle(false);
+    const isCheckLate = state.isInDoubt && this.host.clock.monotonicMs() - state.checkingSinceMs > waitsForCheckMs;
+    if (state.isFailing || isCheckLate) queue.settle(false);
+    else if (state.isInDoubt && queue.seats.length > 0) state.check();
     else if (dealer.deal()) queue.settle(records.nextOffset() >= 0, settlesAll);
     if (this.outcome !== undefined) return;
     letters.send();

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
-import type { ShareKey, ShareStateClient } from '../../protocol/share-state.ts';
+import { type ShareKey, type ShareStateClient, type StateRead, stateResult } from '../../protocol/share-state.ts';
 import type { SharePartition } from '../../share/share-partition.ts';
 
 /** The pause before the share coordinator is asked again. Its client has tried for long by then. */
@@ -30,13 +30,26 @@ export interface StoredStateOptions {
   readonly client: ShareStateClient;
   readonly clock: Clock;
   readonly key: ShareKey;
-  readonly stateEpoch: number;
+  /** The state from which `records` were made. */
+  readonly first: StateRead;
   readonly records: SharePartition;
   leaderEpoch(): number;
-  /** A write is committed. */
+  /** A write is committed, or a check has found the state unchanged. */
   written(): void;
   /** The coordinator takes no more writes of this share partition. */
   refused(outcome: ShareOutcome): void;
+}
+
+/** What the coordinator has at least, unless an administrator has replaced the state. */
+interface Known {
+  readonly startOffset: number;
+  /** No stored batch reaches this offset. */
+  readonly batchesEnd: number;
+}
+
+function knownAfter(before: number, state: Pick<StateRead, 'startOffset' | 'stateBatches'>): Known {
+  const batchesEnd = Math.max(before, (state.stateBatches.at(-1)?.lastOffset ?? -1) + 1);
+  return { startOffset: state.startOffset, batchesEnd };
 }
 
 type Told = (outcome: ShareOutcome) => void;
@@ -48,8 +61,13 @@ type Told = (outcome: ShareOutcome) => void;
 export class StoredState {
   /** The last write failed. No records are handed out then, because their acknowledgements could not be stored. */
   isFailing = false;
+  /** The group may have been without members, so its offsets may have changed. A check comes before the next write. */
+  isInDoubt = false;
+  /** Monotonic: when the check began that is under way. */
+  checkingSinceMs = Number.POSITIVE_INFINITY;
   private readonly options: StoredStateOptions;
-  /** Null while no write is under way. */
+  private known: Known;
+  /** Null while no write or check is under way. */
   private waitingForThis: Told[] | null = null;
   private waitingForNext: Told[] = [];
   private retry: Timer | undefined;
@@ -57,6 +75,7 @@ export class StoredState {
 
   constructor(options: StoredStateOptions) {
     this.options = options;
+    this.known = knownAfter(0, options.first);
   }
 
   get isIdle(): boolean {
@@ -70,8 +89,26 @@ export class StoredState {
       else if (this.waitingForThis !== null) this.waitingForThis.push(told);
       else told(succeeded);
     }
-    const mayWrite = this.waitingForThis === null && this.retry === undefined && !this.isClosed;
-    if (mayWrite && this.options.records.hasChanges) this.write();
+    if (!this.mayAsk || !this.options.records.hasChanges) return;
+    if (this.isInDoubt) this.check();
+    else this.write();
+  }
+
+  /** Reads the state again. If it is still this one, the doubt ends and the changes are written. */
+  check(): void {
+    if (!this.mayAsk) return;
+    const { client, clock, key, records, leaderEpoch } = this.options;
+    this.waitingForThis = this.waitingForNext.splice(0);
+    this.checkingSinceMs = clock.monotonicMs();
+    client.read(key, leaderEpoch(), (read) => {
+      this.checkingSinceMs = Number.POSITIVE_INFINITY;
+      if (this.isClosed) return;
+      const outcome = read.errorCode !== 0 || this.isOwn(read) ? read : stateResult(errorCode.FENCED_STATE_EPOCH);
+      this.isInDoubt = outcome.errorCode !== 0;
+      if (this.isInDoubt) this.answered(outcomeForMember(outcome));
+      else if (records.hasChanges) this.write();
+      else this.answered(succeeded);
+    });
   }
 
   close(outcome: ShareOutcome): void {
@@ -80,13 +117,28 @@ export class StoredState {
     for (const told of [...(this.waitingForThis ?? []).splice(0), ...this.waitingForNext.splice(0)]) told(outcome);
   }
 
+  private get mayAsk(): boolean {
+    return this.waitingForThis === null && this.retry === undefined && !this.isClosed;
+  }
+
+  /** The epoch alone does not tell: two resets can have the same, and a group that is made again counts anew. */
+  private isOwn({ stateEpoch, startOffset, stateBatches }: StateRead): boolean {
+    const { first, records } = this.options;
+    const { known } = this;
+    const hasMoved = startOffset < known.startOffset || startOffset > records.startOffset;
+    const hasLostBatches = stateBatches.length === 0 && known.batchesEnd > Math.max(startOffset, 0);
+    return stateEpoch === first.stateEpoch && !hasMoved && !hasLostBatches;
+  }
+
   private write(): void {
-    const { client, key, stateEpoch, records, leaderEpoch } = this.options;
-    this.waitingForThis = this.waitingForNext;
+    const { client, key, first, records, leaderEpoch } = this.options;
+    const { stateEpoch } = first;
+    this.waitingForThis = this.waitingForThis?.concat(this.waitingForNext) ?? this.waitingForNext;
     this.waitingForNext = [];
     const { startOffset, deliveryCompleteCount, stateBatches } = records.takeChanges();
     const change = { stateEpoch, leaderEpoch: leaderEpoch(), startOffset, deliveryCompleteCount, stateBatches };
     client.write(key, change, (outcome) => {
+      if (outcome.errorCode === 0) this.known = knownAfter(this.known.batchesEnd, change);
       if (!this.isClosed) this.answered(outcome.errorCode === 0 ? succeeded : outcomeForMember(outcome));
     });
   }

@@ -91,9 +91,9 @@ export class ShareWorld {
   }
 
   /** Sets the group's offsets, as an administrator does. */
-  async reset(startOffset: number): Promise<void> {
+  async reset(startOffset: number, stateEpoch = this.stateEpoch + 1): Promise<void> {
     const { client } = this.group.shards[0]!.shareState;
-    this.stateEpoch += 1;
+    this.stateEpoch = stateEpoch;
     for (const partition of this.partitions) {
       const key = { groupId, topicId: queue.id, partition };
       const { errorCode } = await this.until<{ errorCode: number }>((done) => {
@@ -101,6 +101,13 @@ export class ShareWorld {
       });
       assert.equal(errorCode, 0);
     }
+  }
+
+  /** Deletes the group's state in partition 0. */
+  async deleteState(): Promise<void> {
+    const { client } = this.group.shards[0]!.shareState;
+    const key = { groupId, topicId: queue.id, partition: 0 };
+    assert.equal((await this.until<{ errorCode: number }>((done) => client.delete(key, done))).errorCode, 0);
   }
 
   stored(): Promise<StateSummary> {

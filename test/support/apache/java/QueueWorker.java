@@ -6,8 +6,9 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A share consumer that prints each record and rejects every tenth. It holds the locks of its second poll until a line
- * comes on its standard input, and ends at the value "end".
+ * A share consumer that rejects every tenth record. It prints the offset and delivery count of each, and whether the
+ * broker confirmed the acknowledgements of a poll. It holds the locks of its second poll until a line comes on its
+ * standard input, and ends at the value "end".
  */
 public final class QueueWorker {
     public static void main(String[] args) throws Exception {
@@ -25,11 +26,13 @@ public final class QueueWorker {
                     System.in.read();
                 }
                 for (var record : records) {
-                    System.out.println(record.offset());
+                    System.out.println(record.offset() + "x" + record.deliveryCount().orElseThrow());
                     consumer.acknowledge(record, record.offset() % 10 == 9 ? AcknowledgeType.REJECT : AcknowledgeType.ACCEPT);
                     isOver |= record.value().equals("end");
                 }
-                consumer.commitSync(Duration.ofMinutes(1));
+                var errors = consumer.commitSync(Duration.ofMinutes(1)).values();
+                boolean isConfirmed = !errors.isEmpty() && errors.stream().allMatch(error -> error.isEmpty());
+                System.out.println(isConfirmed ? "confirmed" : "failed");
             }
         }
     }

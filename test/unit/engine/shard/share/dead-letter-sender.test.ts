@@ -6,6 +6,7 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { utf8 } from '#engine/protocol/utf8-bytes.ts';
+import { DeadLetterWriter } from '#engine/shard/share/dead-letter-writer.ts';
 import { recordsIn } from '#engine/share/dead-letters.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
@@ -65,6 +66,37 @@ test('rejected records and those without deliveries left become dead letters, on
     ],
   );
   assert.equal((await world.stored()).startOffset, 3);
+});
+
+test('a dead letter goes to the leader of its topic on another broker, and counts only when that has taken it', async () => {
+  const [here, there] = [await ShareWorld.start(), await ShareWorld.start()];
+  for (const world of [here, there]) world.createTopic(topic, enabled);
+  await here.lead(topic, 2, 1);
+  const { config, replicas } = here.group.shards[0]!;
+  const asked: unknown[] = [];
+  let isReachable = false;
+  const writer = new DeadLetterWriter({
+    ...{ nodeId: 1, shards: 1, clock: here.group.clock, checksum, metadata: replicas.metadata, config },
+    produce: { start: () => assert.fail('the topic is not led here') },
+    overridesOf: () => new Map(Object.entries(enabled)),
+    createTopic: () => assert.fail('the topic exists'),
+    calls: {
+      call: (node, codecs, request, answered) => {
+        asked.push([node, (request as { acks?: number }).acks]);
+        if (isReachable) void there.call<never>(codecs.apiKey, codecs.highestVersion, request as object).then(answered);
+        else answered(null);
+      },
+    },
+  });
+  const write = (value: string): Promise<string | null> =>
+    new Promise((done) => writer.write(topic, 0, [{ key: null, value: utf8(value), headers: [] }], done));
+  assert.match((await write('lost'))!, /NETWORK_EXCEPTION/);
+  isReachable = true;
+  assert.equal(await write('taken'), null);
+  assert.deepEqual(await lettersIn(there), [{ key: null, value: 'taken' }]);
+  await there.lead(topic, 3, 1);
+  assert.match((await write('refused'))!, /NOT_LEADER_OR_FOLLOWER/);
+  assert.deepEqual(asked, new Array(3).fill([2, -1]));
 });
 
 test('a dead letter copies its record, also from a compressed batch, unless the topic has no room for it', async () => {

@@ -201,6 +201,17 @@ test('group.share.max.share.sessions holds for all shards together', async () =>
   assert.equal(await open(clients[0]!), 0);
 });
 
+test('partitions of unknown topics leave room for the sessions of other members', async () => {
+  const world = await ShareWorld.start();
+  await world.produce(1);
+  const partitions = Array.from({ length: 125_000 }, (_, partitionIndex) => ({ partitionIndex }));
+  const topics = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAZw', partitions }];
+  const codes: number[] = [];
+  for (const name of ['a', 'b']) codes.push((await world.member(name).fetch({ topics, maxRecords: 0 })).errorCode);
+  assert.deepEqual(codes, [0, errorCode.SHARE_SESSION_LIMIT_REACHED]);
+  assert.equal(await world.member('c').take(waiting), '0-0x1');
+});
+
 test('a change of leader ends the locks and names the new leader; a new epoch of the same leader keeps them', async () => {
   const world = await ShareWorld.start();
   await world.produce(3);

@@ -90,7 +90,8 @@ test('share requests that are wrong are refused as by Apache Kafka', async (t) =
     const all = { shareSessionEpoch: 1, ...fields };
     await same(sides, async ({ members }) => summary(await members[1]!.fetch(all)), JSON.stringify(fields));
     const codes = async ({ members }: Side) => {
-      const { errorCode, responses } = await members[2]!.acknowledge({}, all);
+      // Only the shard of its connection knows a session, so the stranger keeps to one connection.
+      const { errorCode, responses } = await members['memberId' in fields ? 1 : 2]!.acknowledge({}, all);
       return [errorCode, responses.map(({ partitions }) => partitions[0]!.errorCode)];
     };
     await same(sides, codes, `acknowledging with ${JSON.stringify(fields)}`);

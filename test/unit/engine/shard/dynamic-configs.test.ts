@@ -6,6 +6,8 @@ import type { Request } from '#engine/broker/request.ts';
 import type { BrokerServices } from '#engine/broker/services.ts';
 import { takePart } from '#engine/broker/take-part.ts';
 import { DynamicConfigWarnings } from '#engine/coordinator/dynamic-config-warnings.ts';
+import { assignmentIntervalMs } from '#engine/groups/share/settings.ts';
+import { streamsSettings } from '#engine/groups/streams/settings.ts';
 import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys, dynamicOnlyBrokerKeys } from '#engine/metadata/config/definitions.ts';
@@ -22,6 +24,7 @@ import { textsOf, tlsSettings } from '#engine/security/tls-settings.ts';
 import { consumerGroupConfig } from '#engine/shard/groups/consumer-group-config.ts';
 import type { Shard } from '#engine/shard/shard.ts';
 import type { ShardConfig } from '#engine/shard/shard-config.ts';
+import { DeadLetterWriter } from '#engine/shard/share/dead-letter-writer.ts';
 import { checksum } from '#native/checksum.ts';
 import { BackgroundPool } from '#workers/background.ts';
 import { Append } from '../../../../engine/replica/append.ts';
@@ -208,6 +211,10 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   const values = new AskedValues(state.values, asked);
   tlsSettings(textsOf(values));
   consumerGroupConfig({ effective: { values } } as unknown as ShardConfig, undefined);
+  assignmentIntervalMs({ own: undefined, broker: values });
+  streamsSettings({ own: undefined, broker: values });
+  const writer = new DeadLetterWriter({ config: { effective: { values } }, metadata: group.metadata } as never);
+  writer.write('dlq.absent', 0, [], (problem) => assert.match(problem ?? '', /does not exist/));
   const logger = new MemoryLogger();
   const warnings = new DynamicConfigWarnings(fixed, logger);
   for (const key of dynamicKeys) {

@@ -7,7 +7,7 @@ import type { BrokerServices } from '#engine/broker/services.ts';
 import { takePart } from '#engine/broker/take-part.ts';
 import { DynamicConfigWarnings } from '#engine/coordinator/dynamic-config-warnings.ts';
 import { assignmentIntervalMs } from '#engine/groups/share/settings.ts';
-import { streamsSettings } from '#engine/groups/streams/settings.ts';
+import { settingsOf } from '#engine/groups/streams/settings.ts';
 import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys, dynamicOnlyBrokerKeys } from '#engine/metadata/config/definitions.ts';
@@ -212,7 +212,7 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   tlsSettings(textsOf(values));
   consumerGroupConfig({ effective: { values } } as unknown as ShardConfig, undefined);
   assignmentIntervalMs({ own: undefined, broker: values });
-  streamsSettings({ own: undefined, broker: values });
+  settingsOf({ settings: () => ({ own: undefined, broker: values }) } as never, 'g');
   const writer = new DeadLetterWriter({ config: { effective: { values } }, metadata: group.metadata } as never);
   writer.write('dlq.absent', 0, [], (problem) => assert.match(problem ?? '', /does not exist/));
   const logger = new MemoryLogger();

@@ -215,7 +215,6 @@ export class Gateway implements AsyncDisposable {
       {
         method: 'GET',
         path: '/v1/metadata/deployment',
-        isPublic: true,
         summary: 'Attributes of this deployment: none',
         handle: () => ({ attributes: [] }),
       },

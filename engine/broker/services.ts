@@ -107,7 +107,7 @@ export interface BrokerServices {
   sharedMs(): number;
   /** The node's log directories, in the order of `log.dirs`. */
   logDirectories(answered: (directories: readonly LogDirectoryView[]) => void): void;
-  /** Whether this node's replica of a partition lies in an offline log directory. */
+  /** Whether this node's replica of a partition lies in an offline log directory, or cannot be opened. */
   isOffline(row: PartitionRow): boolean;
   /** The configs of all groups (type 32) or client metrics subscriptions (16) that have any, by name. */
   resourceConfigs(type: number): ReadonlyMap<string, ReadonlyMap<string, string>>;

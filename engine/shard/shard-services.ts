@@ -90,7 +90,8 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     logDirectories: (answered) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, answered),
     isOffline: (row) => {
       const index = metadata.runtime.logDirectory(row);
-      return index === lostDirectory || directories[index]?.disk.isOnline() === false;
+      const isLost = index === lostDirectory || metadata.runtime.isUnusable(row);
+      return isLost || directories[index]?.disk.isOnline() === false;
     },
     resourceConfigs: (type) => parts.resourceConfigs.ofType(type),
     authorizer: parts.access.authorizer,

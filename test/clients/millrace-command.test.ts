@@ -219,7 +219,7 @@ test('the completion for bash offers commands, then their options', async () => 
     const text = `${script}\nCOMP_WORDS=(${words}); COMP_CWORD=${at}; _millrace; echo "\${COMPREPLY[@]}"`;
     return spawnSync('bash', ['-c', text], { encoding: 'utf8' }).stdout.trim();
   };
-  assert.equal(offered('millrace top', 1), 'topic');
+  assert.equal(offered('millrace top', 1), 'topic top');
   assert.equal(offered('millrace topic cr', 2), 'create');
   assert.equal(offered('millrace topic create orders --part', 4), '--partitions');
 });

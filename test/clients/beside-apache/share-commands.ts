@@ -108,20 +108,20 @@ test('a share group with a member is described, and refuses changes', async (t) 
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap, clientId: 'a-worker' });
-    await client.admin.createTopic({ name: 'busy', partitions: 2 });
-    await using consumer = client.shareConsumer({ group: 'busy', topics: ['busy'], fetchWaitMs: 10 });
+    await client.admin.createTopic({ name: 'at-work', partitions: 2 });
+    await using consumer = client.shareConsumer({ group: 'at-work', topics: ['at-work'], fetchWaitMs: 10 });
     await until(async () => {
       assert.deepEqual(await consumer.read({ maxWaitMs: 50 }), []);
       return consumer.assigned.length === 2;
     });
     await compare(bootstrap, [
       ...['--members', '--members --verbose', '--state --verbose', '--offsets'].map((words) =>
-        groups(`--describe --group busy ${words}`),
+        groups(`--describe --group at-work ${words}`),
       ),
       groups('--list --state stable'),
-      groups('--delete --group busy'),
-      groups('--delete-offsets --group busy --topic busy'),
-      groups('--reset-offsets --group busy --topic busy --to-earliest --execute'),
+      groups('--delete --group at-work'),
+      groups('--delete-offsets --group at-work --topic at-work'),
+      groups('--reset-offsets --group at-work --topic at-work --to-earliest --execute'),
     ]);
   }
 });

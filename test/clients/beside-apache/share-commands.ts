@@ -11,7 +11,7 @@ import { compareCommands, type Line } from '../../support/apache/same-command.ts
 import { joinAsStreams } from '../../support/clients/streams-member.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { until } from '../../support/nodes/until.ts';
+import { eventually, until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
 const brokers = () => byLength([nodes.ours], [nodes.theirs, nodes.ours]);
@@ -131,7 +131,9 @@ test('kafka-groups and kafka-configs know share groups and streams groups', asyn
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });
     await client.admin.createTopic({ name: 'of-all-types', partitions: 1 });
-    await setShareGroupOffsets(client, 'a-share-group', [{ topic: 'of-all-types', partition: 0, offset: 0 }]);
+    // Apache Kafka's coordinator hears of a topic a moment after its creation.
+    const start = { topic: 'of-all-types', partition: 0, offset: 0 };
+    await eventually(() => setShareGroupOffsets(client, 'a-share-group', [start]).then(() => true));
     await joinAsStreams(client, 'a-streams-group', 'of-all-types');
   }
   const settings = 'share.auto.offset.reset=earliest,streams.num.standby.replicas=1,errors.deadletterqueue.topic.name=';

@@ -1,0 +1,85 @@
+// Segments in a bucket: the equal of Kafka's RemoteStorageManager (KIP-405). The layouts are in engine/buckets.
+import type { Body, ByteRange, ByteStream, ObjectInfo, ObjectStore, StopSignal } from './object-store.ts';
+
+/** What the names of a segment's objects are made of. Ids are 22 characters of base64url. */
+export interface SegmentName {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly startOffset: number;
+  readonly segmentId: string;
+}
+
+/** A segment that was copied. */
+export interface StoredSegment extends SegmentName {
+  /** What `copy` or `borrow` returned. */
+  readonly customMetadata: Uint8Array | null;
+}
+
+export interface SegmentEpoch {
+  readonly epoch: number;
+  readonly startOffset: number;
+}
+
+/** Kafka's RemoteLogSegmentMetadata. Aiven's layout writes all of it into the manifest. */
+export interface SegmentDescription extends SegmentName {
+  /** Inclusive. */
+  readonly endOffset: number;
+  readonly maxTimestampMs: number;
+  readonly brokerId: number;
+  readonly eventTimestampMs: number;
+  readonly leaderEpochs: readonly SegmentEpoch[];
+  /** The size of the log. A log of another size fails the copy with `damaged`. */
+  readonly sizeBytes: number;
+}
+
+export type IndexKind = 'offset' | 'time' | 'producerSnapshot' | 'leaderEpoch' | 'transaction';
+
+/** The files of a segment in Kafka's formats. `leaderEpoch` is the text of a leader-epoch-checkpoint. */
+export interface SegmentContent {
+  /** `fileBody` of engine/buckets/file-body.ts reads a file. */
+  readonly log: Body;
+  readonly offset: Uint8Array;
+  readonly time: Uint8Array;
+  readonly producerSnapshot: Uint8Array;
+  readonly leaderEpoch: Uint8Array;
+  /** Null: no transaction was aborted in the segment. */
+  readonly transaction: Uint8Array | null;
+}
+
+/** An object whose key is one of the layout's. */
+export interface SegmentObject extends ObjectInfo {
+  readonly segment: SegmentName;
+}
+
+/** Fails with StoreError. Calls may overlap. */
+export interface SegmentStore {
+  readonly layout: 'aiven' | 'local';
+  readonly objects: ObjectStore;
+  /** Stands before every key of this store in `objects`. */
+  readonly prefix: string;
+  /**
+   * Resolves with the custom metadata when all objects are durable. After a failure some may be left: call `delete`.
+   */
+  copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<Uint8Array | null>;
+  /** Bytes of the log as they were copied, whatever compression and encryption did to them. */
+  fetch(segment: StoredSegment, range: ByteRange, signal?: StopSignal): ByteStream;
+  /** Null only for a transaction index that the segment does not have. */
+  fetchIndex(segment: StoredSegment, kind: IndexKind, signal?: StopSignal): Promise<Uint8Array | null>;
+  /** Removes what is there of the segment, which may be nothing. Does nothing to a borrowed one. */
+  delete(segment: StoredSegment, signal?: StopSignal): Promise<void>;
+  /** The objects under `prefix` that have the layout's names: all, or those of one partition. */
+  list(partition: PartitionName | null, signal?: StopSignal): AsyncIterable<SegmentObject>;
+  /** The segment that a key of `objects` belongs to; null if it is not a name of this layout directly under `prefix`. */
+  segmentOf(key: string): SegmentName | null;
+  /** The keys in `objects` without which the segment cannot be read. */
+  keysOf(segment: StoredSegment): readonly string[];
+  /**
+   * Custom metadata with which a segment of any topic, id and partition reads the objects of `source`, and never deletes
+   * them. They lie in the same bucket or directory under `prefix`, in the given layout.
+   */
+  borrow(source: StoredSegment, prefix: string, layout: SegmentStore['layout']): Uint8Array;
+  isBorrowed(segment: StoredSegment): boolean;
+}
+
+export type PartitionName = Pick<SegmentName, 'topic' | 'topicId' | 'partition'>;

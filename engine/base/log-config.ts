@@ -27,6 +27,8 @@ export interface LogConfig {
   readonly cleanupDelete: boolean;
   /** cleanup.policy holds `compact`. */
   readonly cleanupCompact: boolean;
+  /** remote.storage.enable: the log may begin before its first segment, in the tier. */
+  readonly isTiered: boolean;
   /** delete.retention.ms */
   readonly deleteRetentionMs: number;
   /** min.compaction.lag.ms */

@@ -14,6 +14,7 @@ export const defaultLogConfig: LogConfig = {
   flushMs: Number.POSITIVE_INFINITY,
   cleanupDelete: true,
   cleanupCompact: false,
+  isTiered: false,
   deleteRetentionMs: 86400000,
   minCompactionLagMs: 0,
   maxCompactionLagMs: Number.POSITIVE_INFINITY,

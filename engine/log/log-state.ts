@@ -67,8 +67,10 @@ export class LogState {
   readonly positions = new PositionCache();
   readonly loadedIndexes: LoadedIndexes;
 
-  /** First offset that may be read. */
+  /** First offset that may be read, from disk or from the tier. */
   logStartOffset = 0;
+  /** The last offset that is safely in the tier; -1 if none is, or if that is not known yet. It is not stored. */
+  highestTieredOffset = -1;
   /** The offset after the last written batch, up to which readers can read. */
   logEndOffset = 0;
   /** The offset after the last staged batch, which the next batch gets. */
@@ -138,6 +140,12 @@ export class LogState {
   get activeSegment(): Segment | null {
     const count = this.segments.length;
     return count === 0 ? null : this.segments[count - 1];
+  }
+
+  /** First offset that may be read from disk. */
+  get localLogStartOffset(): number {
+    if (!this.config.isTiered || this.segments.length === 0) return this.logStartOffset;
+    return Math.max(this.logStartOffset, this.segments[0].baseOffset);
   }
 
   /** Whether producers append faster than retention can delete. */

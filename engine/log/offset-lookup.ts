@@ -41,8 +41,9 @@ export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone
     case lookupTimestamp.latest:
       return done(null, { offset: state.logEndOffset, timestampMs: -1, leaderEpoch: state.epochs.latestEpoch });
     case lookupTimestamp.earliest:
-    case lookupTimestamp.earliestLocal:
       return done(null, at(state, state.logStartOffset, -1));
+    case lookupTimestamp.earliestLocal:
+      return done(null, at(state, state.localLogStartOffset, -1));
     case lookupTimestamp.latestTiered:
     case lookupTimestamp.earliestPendingUpload:
       return done(null, noSuchOffset);

@@ -263,11 +263,15 @@ class Opening {
   #settleOffsets(done: Finished) {
     const state = this.#state;
     const first = state.segments[0];
-    if (first !== undefined) state.logStartOffset = Math.max(state.logStartOffset, first.baseOffset);
+    if (first !== undefined && !state.config.isTiered)
+      state.logStartOffset = Math.max(state.logStartOffset, first.baseOffset);
     const recovered = Math.min(this.#options.recoveryPoint, state.logEndOffset);
     if (state.logEndOffset >= state.logStartOffset) {
       state.stagedEndOffset = state.logEndOffset;
-      state.highWatermark = Math.min(Math.max(this.#options.highWatermark, state.logStartOffset), state.logEndOffset);
+      state.highWatermark = Math.min(
+        Math.max(this.#options.highWatermark, state.localLogStartOffset),
+        state.logEndOffset,
+      );
       state.flushedOffset = recovered;
       const count = state.segments.length;
       for (let i = 0; i + 1 < count; i++) {

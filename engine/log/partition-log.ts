@@ -2,10 +2,12 @@ import type { LentRange } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import { collectAborted, mayHaveAborts } from './aborted-transactions.ts';
 import { Appender } from './appender.ts';
+import { beginLog, type LogBeginning, readBeginning } from './beginning.ts';
 import { closeLog, retireDirectory } from './close.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
 import { runCleaning } from './compaction/run-cleaning.ts';
+import type { EpochStart } from './epoch-checkpoint.ts';
 import { delayFileName } from './file-names.ts';
 import { Flusher } from './flusher.ts';
 import type { EpochEndOffset } from './leader-epochs.ts';
@@ -50,9 +52,28 @@ export class PartitionLog {
     return this.#state.directory;
   }
 
-  /** First offset that may be read. */
+  /** First offset that may be read, from disk or from the tier. */
   get logStartOffset(): number {
     return this.#state.logStartOffset;
+  }
+
+  /** First offset that may be read from disk. Only a tiered log has offsets below it. */
+  get localLogStartOffset(): number {
+    return this.#state.localLogStartOffset;
+  }
+
+  /** The last offset that is safely in the tier; -1 after the log was opened, until it is set. */
+  get highestTieredOffset(): number {
+    return this.#state.highestTieredOffset;
+  }
+
+  setHighestTieredOffset(offset: number): void {
+    this.#state.highestTieredOffset = offset;
+  }
+
+  /** Where each leader epoch begins, from the log start on. */
+  get epochs(): readonly EpochStart[] {
+    return this.#state.epochs.entries();
   }
 
   /** The offset after the last written batch, up to which readers and followers see the log. */
@@ -122,11 +143,18 @@ export class PartitionLog {
     return bytes;
   }
 
-  /** If the topic is no longer compacted, a cleaning that is under way is stopped. */
-  setConfig(config: LogConfig): void {
+  /**
+   * If the topic is no longer compacted, a cleaning that is under way is stopped. If it is no longer tiered, the log
+   * begins at its local start. True if the log start moved.
+   */
+  setConfig(config: LogConfig): boolean {
     const state = this.#state;
+    const { localLogStartOffset } = state;
     state.config = config;
     if (!config.cleanupCompact) state.cleaning?.stop();
+    if (config.isTiered) return false;
+    state.highestTieredOffset = -1;
+    return advanceLogStart(state, localLogStartOffset);
   }
 
   /** Set by the replica layer; it never falls except by truncation. */
@@ -338,6 +366,15 @@ export class PartitionLog {
   /** Removes every record; the next one gets `offset`. Nothing may be staged. */
   truncateFully(offset: number, done: Finished): void {
     this.#exclusively((finish) => truncateWholeLog(this.#state, offset, finish), done);
+  }
+
+  /** Removes every record and begins durably with the given epochs and producers. Nothing may be staged. */
+  beginWith(beginning: LogBeginning, done: Finished): void {
+    this.#exclusively((finish) => beginLog(this.#state, beginning, finish), done);
+  }
+
+  readBeginning(done: LogDone<LogBeginning>): void {
+    this.#whileGone((answer) => readBeginning(this.#state, answer), done);
   }
 
   /**

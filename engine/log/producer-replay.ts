@@ -29,7 +29,7 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
 
 function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): void {
   const candidates = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
-  state.producers.clear(state.logStartOffset);
+  state.producers.clear(state.localLogStartOffset);
   repeat((again) => {
     const offset = candidates.pop();
     if (offset === undefined) return done(null);
@@ -49,7 +49,7 @@ function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): v
 }
 
 function replay(state: LogState, done: Finished) {
-  const from = Math.max(state.producers.mapEndOffset, state.logStartOffset);
+  const from = Math.max(state.producers.mapEndOffset, state.localLogStartOffset);
   const finish: Finished = (error) => {
     if (state.producers.mapEndOffset < state.logEndOffset) state.producers.mapEndOffset = state.logEndOffset;
     done(error);

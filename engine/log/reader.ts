@@ -13,7 +13,7 @@ import { type Segment, segmentIndexFor } from './segment.ts';
  * Where a read begins and how far it may go.
  * - found: `lengthBytes` from `positionBytes` on, in one segment.
  * - empty: there is nothing between the offset and the bound.
- * - out-of-range: below the log start or above the log end.
+ * - out-of-range: below the local log start or above the log end.
  */
 export interface ReadLocation {
   readonly status: 'found' | 'empty' | 'out-of-range';
@@ -61,7 +61,7 @@ export class LogReader {
   locate(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean, done: LogDone<ReadLocation>) {
     const state = this.#state;
     if (state.isClosed) return done(closedError(state.directory), outOfRange);
-    if (offset < state.logStartOffset || offset > state.logEndOffset) return done(null, outOfRange);
+    if (offset < state.localLogStartOffset || offset > state.logEndOffset) return done(null, outOfRange);
     const bound = Math.min(upToOffset, state.logEndOffset);
     if (offset >= bound) return done(null, nothing);
     const positions = state.positions;

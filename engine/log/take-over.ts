@@ -35,6 +35,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
 export function keepUp(state: LogState, from: LogState): void {
   state.epochs = from.epochs;
   state.epochs.isDirty = true;
+  state.highestTieredOffset = from.highestTieredOffset;
   state.highWatermark = Math.max(state.highWatermark, from.highWatermark);
 }
 

@@ -26,6 +26,9 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
     return done(null);
   }
   state.cleanedOffset = Math.min(state.cleanedOffset, offset);
+  state.highestTieredOffset = Math.min(state.highestTieredOffset, offset - 1);
+  // Only the tier knows the producers at such an offset. The empty log keeps its start, and learns the rest again.
+  if (offset < state.localLogStartOffset) return truncateWholeLog(state, Math.min(offset, state.logStartOffset), done);
   const first = state.segments[0];
   if (first === undefined || first.baseOffset > offset || offset <= state.logStartOffset) {
     return truncateWholeLog(state, offset, done);
@@ -76,6 +79,7 @@ export function truncateWholeLog(state: LogState, offset: number, done: Finished
   state.logEndOffset = offset;
   state.stagedEndOffset = offset;
   state.logStartOffset = offset;
+  state.highestTieredOffset = -1;
   state.highWatermark = offset;
   state.flushedOffset = Math.min(state.flushedOffset, offset);
   state.cleanedOffset = Math.min(state.cleanedOffset, offset);

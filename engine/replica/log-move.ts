@@ -111,7 +111,7 @@ export class LogMove implements MovingLog {
     const theirs = log.endOffsetFor(latestEpoch);
     if (!isEmpty && theirs.endOffset < 0) {
       // The current log knows nothing of this epoch, so no record is known to be the same.
-      this.changed((finish) => future.truncateFully(log.logStartOffset, finish), done);
+      this.beginAnew(done);
       return;
     }
     const target = isEmpty ? logEndOffset : agreedEnd(future, theirs.epoch, theirs.endOffset);
@@ -123,7 +123,7 @@ export class LogMove implements MovingLog {
       else if (isAgreed || isStuck) {
         if (cuts === this.cuts) this.isUnsure = false;
         if (isAgreed) done('more', 0);
-        else this.changed((finish) => future.truncateFully(log.logStartOffset, finish), done);
+        else this.beginAnew(done);
       } else done('more', 0);
     });
   }
@@ -131,13 +131,28 @@ export class LogMove implements MovingLog {
   /** Makes both logs begin at the same offset. */
   private alignStarts(buffer: Uint8Array, done: StepDone): void {
     const { future } = this;
-    const { logStartOffset } = this.partition.log;
-    if (future.logStartOffset > logStartOffset || future.logEndOffset < logStartOffset) {
-      this.changed((finish) => future.truncateFully(logStartOffset, finish), done);
-    } else if (future.deleteRecordsBefore(logStartOffset)) {
+    const { logStartOffset, localLogStartOffset } = this.partition.log;
+    const beginsLater = future.logStartOffset > logStartOffset || future.localLogStartOffset > localLogStartOffset;
+    if (beginsLater || future.logEndOffset < localLogStartOffset) this.beginAnew(done);
+    else if (future.deleteRecordsBefore(logStartOffset)) {
       this.changed((finish) => future.applyRetention(this.wallMs(), (error) => finish(error)), done);
     } else if (this.lag > 0) this.copy(buffer, done);
     else this.settle(0, done);
+  }
+
+  /** Empties the future log. If records lie in the tier, it takes over their epochs and producers. */
+  private beginAnew(done: StepDone): void {
+    const { future } = this;
+    const { log } = this.partition;
+    if (log.localLogStartOffset === log.logStartOffset) {
+      this.changed((finish) => future.truncateFully(log.logStartOffset, finish), done);
+      return;
+    }
+    log.readBeginning((error, beginning) => {
+      if (this.isEnded) done('more', 0);
+      else if (error !== null) this.readFailed(error, done);
+      else this.changed((finish) => future.beginWith(beginning, finish), done);
+    });
   }
 
   private changed(change: (finish: (error: LogFailure | null) => void) => void, done: StepDone): void {

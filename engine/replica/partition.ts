@@ -203,7 +203,7 @@ export class Partition implements AppendTarget {
   }
 
   private configureLog(log: PartitionLog): void {
-    log.setConfig(this.settings.log);
+    if (log.setConfig(this.settings.log)) this.published.start();
     if (this.validation.delays !== undefined) this.expectDelays();
     this.delays?.logChanged();
   }

@@ -37,8 +37,8 @@ const nothingToDo: CleaningPlan = {
 export function planCleaning(state: LogState, nowMs: number, done: LogDone<CleaningPlan>) {
   const sealed = state.segments.slice(0, -1);
   if (state.isClosed || sealed.length === 0) return done(null, nothingToDo);
-  const isOutside = state.cleanedOffset < state.logStartOffset || state.cleanedOffset > state.logEndOffset;
-  const firstDirtyOffset = isOutside ? state.logStartOffset : state.cleanedOffset;
+  const isOutside = state.cleanedOffset < state.localLogStartOffset || state.cleanedOffset > state.logEndOffset;
+  const firstDirtyOffset = isOutside ? state.localLogStartOffset : state.cleanedOffset;
   const dirty = sealed.filter((_, index) => state.segments[index + 1].baseOffset > firstDirtyOffset);
   return loadTimes(state, dirty, (error) => {
     if (error !== null) return done(error, nothingToDo);

@@ -92,6 +92,7 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     flushMs: number('flush.ms'),
     cleanupDelete: cleanup.includes('delete'),
     cleanupCompact: cleanup.includes('compact'),
+    isTiered: values.boolean('remote.storage.enable'),
     producerIdExpirationMs: broker.number('producer.id.expiration.ms'),
     maxMessageBytes: number('max.message.bytes'),
     maxDecompressedMessageBytes: number('max.decompressed.message.bytes'),

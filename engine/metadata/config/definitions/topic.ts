@@ -42,7 +42,7 @@ remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide, no effect 
 remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide, no effect | A closed segment may be copied to remote storage at this age; -1 leaves it to the size.
 remote.log.copy.disable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether a tiered topic stops moving segments to remote storage; what is there stays readable, and local retention follows retention.ms and retention.bytes.
 remote.log.delete.on.disable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether what is in remote storage is deleted when tiered storage is turned off for the topic.
-remote.storage.enable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether segments of the topic are moved to remote storage. The node must have remote.log.storage.system.enable.
+remote.storage.enable | BOOLEAN | false | | medium | cluster-wide | Whether segments of the topic are moved to remote storage. The node must have remote.log.storage.system.enable.
 retention.bytes | LONG | -1 | | medium | cluster-wide | Largest size of a partition before its oldest segments are deleted; -1 is no bound.
 retention.ms | LONG | 604800000 | [-1,...] | medium | cluster-wide | How long segments are kept before they are deleted; -1 is for ever.
 segment.bytes | INT | 1073741824 | [1048576,...] | medium | cluster-wide | Size at which a segment is closed and a new one begun. Retention works on whole segments.

@@ -1,0 +1,81 @@
+/** A log whose older records lie in the tier begins with what these records left behind: epochs and producers. */
+import { logLimits } from '../base/limits.ts';
+import { inOrder } from './continuation.ts';
+import type { EpochStart } from './epoch-checkpoint.ts';
+import { fileSuffix, offsetFileName } from './file-names.ts';
+import { type Finished, type LogDone, LogError } from './log-error.ts';
+import type { LogState } from './log-state.ts';
+import { makePartitionDirectory } from './partition-metadata.ts';
+import { decodeProducerSnapshot } from './producer-snapshot.ts';
+import { rollSegment, takeSnapshot } from './roll.ts';
+import { syncNames, writeEpochs, writeSnapshots } from './state-files.ts';
+import { truncateWholeLog } from './truncation.ts';
+
+export interface LogBeginning {
+  /** Counts only in a tiered log; any other begins at `localLogStartOffset`. */
+  readonly logStartOffset: number;
+  /** The offset of the next record. */
+  readonly localLogStartOffset: number;
+  /** By ascending epoch. Those that begin at the local start or later are left out. */
+  readonly epochs: readonly EpochStart[];
+  /** A `.snapshot` file with the producers as they are at the local start; null if there are none. */
+  readonly producerSnapshot: Uint8Array | null;
+}
+
+/**
+ * Removes every record and begins the log anew. The empty segment gets its file last, so a crash leaves either the whole
+ * beginning or a log without one. A damaged snapshot changes nothing. Runs with `writes` and `flushes` held.
+ */
+export function beginLog(state: LogState, beginning: LogBeginning, done: Finished): void {
+  const { localLogStartOffset: offset, producerSnapshot } = beginning;
+  const { checksum, clock } = state.environment;
+  const producers = producerSnapshot === null ? new Map() : decodeProducerSnapshot(producerSnapshot, checksum);
+  if (producers === null) {
+    done(new LogError('corrupt', `the producer snapshot for ${state.directory} at offset ${offset} is damaged`));
+    return;
+  }
+  const logStartOffset = state.config.isTiered ? Math.min(beginning.logStartOffset, offset) : offset;
+  const removeRecords = (next: Finished): void => truncateWholeLog(state, logStartOffset, next);
+  const takeState = (next: Finished): void => {
+    for (const { epoch, startOffset } of beginning.epochs) {
+      if (startOffset < offset) state.epochs.assign(epoch, startOffset);
+    }
+    state.epochs.truncateFromStart(logStartOffset);
+    state.epochs.isDirty = true;
+    state.producers.load(producers, offset);
+    takeSnapshot(state, offset);
+    state.logEndOffset = offset;
+    state.stagedEndOffset = offset;
+    state.highWatermark = offset;
+    state.flushedOffset = offset;
+    rollSegment(state, offset, clock.wallMs());
+    writeSnapshots(state, next);
+  };
+  inOrder(
+    [
+      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
+      removeRecords,
+      takeState,
+      (next) => writeEpochs(state, next),
+      (next) => syncNames(state, next),
+      (next) => state.disk.write(state.segments[0].file, 0, [new Uint8Array(0)], next),
+      (next) => state.disk.syncDirectory(state.directory, next),
+    ],
+    done,
+  );
+}
+
+/** What a copy of this log needs to begin at the same place. */
+export function readBeginning(state: LogState, done: LogDone<LogBeginning>): void {
+  const { logStartOffset, localLogStartOffset } = state;
+  const bare = { logStartOffset, localLogStartOffset, epochs: [...state.epochs.entries()], producerSnapshot: null };
+  const path = state.path(offsetFileName(localLogStartOffset, fileSuffix.snapshot));
+  state.disk.readFile(path, logLimits.snapshotFileBytes, (error, bytes) => {
+    if (state.localLogStartOffset !== localLogStartOffset) done(new LogError('gone', `${path} is gone`), bare);
+    else if (error !== null) done(error.code === 'ENOENT' ? null : error, bare);
+    else {
+      const isIntact = decodeProducerSnapshot(bytes, state.environment.checksum) !== null;
+      done(null, isIntact ? { ...bare, producerSnapshot: bytes } : bare);
+    }
+  });
+}

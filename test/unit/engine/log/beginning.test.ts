@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { LogBeginning } from '../../../../engine/log/beginning.ts';
+import { defaultLogConfig } from '../../../../engine/log/config.ts';
+import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
+import { encodeProducerSnapshot } from '../../../../engine/log/producer-snapshot.ts';
+import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
+import { checksum } from '../../../../native-bindings/checksum.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import {
+  answered,
+  appendTo,
+  finished,
+  logFixture,
+  openTestLog,
+  readFrom,
+  testMarker,
+} from '../../../support/worlds/log-fixture.ts';
+import { crashStates, RecordingDisk } from '../../../support/worlds/recording-disk.ts';
+import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+
+const config = { isTiered: true };
+const producer = { producerId: 7n, producerEpoch: 0, isTransactional: true };
+const epochs = [
+  { epoch: 1, startOffset: 2 },
+  { epoch: 3, startOffset: 40 },
+];
+const offsetsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset, log.logEndOffset];
+
+/** The tier holds offsets 2 to 99, and a transaction that began at offset 5 is open. */
+async function tierBeginning(): Promise<LogBeginning> {
+  const source = await openTestLog(new SimulatedDisk(), logFixture());
+  await appendTo(source, { count: 5 });
+  await appendTo(source, { ...producer, baseSequence: 0 });
+  return {
+    logStartOffset: 2,
+    localLogStartOffset: 100,
+    epochs: [{ epoch: 0, startOffset: 0 }, ...epochs, { epoch: 4, startOffset: 100 }],
+    producerSnapshot: encodeProducerSnapshot(source.producers.entries(), checksum),
+  };
+}
+
+async function begunLog(disk = new SimulatedDisk()): Promise<PartitionLog> {
+  const log = await openTestLog(disk, logFixture(), { config });
+  await appendTo(log, { count: 3 });
+  const beginning = await tierBeginning();
+  await finished((done) => log.beginWith(beginning, done));
+  return log;
+}
+
+test('a log begins above the tier with its epochs and its open transactions', async () => {
+  const log = await begunLog();
+  assert.deepEqual(offsetsOf(log), [2, 100, 100]);
+  assert.deepEqual(log.epochs, epochs);
+  assert.equal(log.lastStableOffset, 5);
+  assert.equal(await readFrom(log, 99), 'out-of-range');
+  const marker = testMarker('abort', 0, { ...producer, baseOffset: 100, partitionLeaderEpoch: 4 });
+  log.stage(marker, 0, marker.length);
+  await finished((done) => log.submit(done));
+  const aborted = await answered<AbortedTransaction[]>((done) => log.abortedTransactions(2, 50, done));
+  assert.deepEqual(aborted, [{ producerId: 7, firstOffset: 5, lastOffset: 100, lastStableOffset: 101 }]);
+  const read = await answered<LogBeginning>((done) => log.readBeginning(done));
+  assert.deepEqual(read.producerSnapshot, (await tierBeginning()).producerSnapshot);
+});
+
+test('a power cut leaves the whole beginning or none of it', async () => {
+  const start = { files: {}, directories: [] };
+  const disk = new RecordingDisk<true>(new SimulatedDisk(start));
+  const log = await openTestLog(disk, logFixture(), { config });
+  const beginning = await tierBeginning();
+  await finished((done) => log.beginWith(beginning, done));
+  disk.mark(true);
+  await appendTo(log, { partitionLeaderEpoch: 3 });
+  const ends = new Set<number>();
+  const choices = { random: new SeededRandom(1), maxDropped: 3, dropsPerStep: 50, allSubsetsUpTo: 10 };
+  for (const { image, marks, description } of crashStates(start, disk.recorded, choices)) {
+    const again = await openTestLog(new SimulatedDisk(image), logFixture(), { config, cleanShutdown: false });
+    ends.add(again.logEndOffset);
+    const found = [again.logStartOffset, again.epochs, again.hasOpenTransaction];
+    const isBegun = marks.length > 0 || again.logEndOffset > 0;
+    assert.deepEqual(found, isBegun ? [0, epochs, true] : [0, [], false], description);
+  }
+  assert.ok(ends.has(0) && ends.has(100));
+});
+
+test('a cut to the local start keeps epochs and producers; a cut below it keeps the log start', async () => {
+  const log = await begunLog();
+  await appendTo(log, { partitionLeaderEpoch: 4 });
+  await finished((done) => log.truncateTo(100, done));
+  assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 100, 100], epochs, true]);
+  await finished((done) => log.truncateTo(60, done));
+  assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 2, 2], [], false]);
+});
+
+test('the log start moves within the tier, and to the local start when tiering ends', async () => {
+  const log = await begunLog();
+  log.deleteRecordsBefore(50);
+  assert.deepEqual([offsetsOf(log), log.epochs], [[50, 100, 100], [{ epoch: 3, startOffset: 50 }]]);
+  assert.equal(log.setConfig({ ...defaultLogConfig, ...config }), false);
+  assert.equal(log.setConfig(defaultLogConfig), true);
+  assert.deepEqual(offsetsOf(log), [100, 100, 100]);
+});
+
+test('a damaged snapshot is refused, and the log stays as it was', async () => {
+  const log = await begunLog();
+  const damaged = { ...(await tierBeginning()), localLogStartOffset: 200, producerSnapshot: new Uint8Array(12) };
+  await assert.rejects(
+    finished((done) => log.beginWith(damaged, done)),
+    /producer snapshot .* at offset 200 is damaged/,
+  );
+  assert.deepEqual(offsetsOf(log), [2, 100, 100]);
+});

@@ -1,0 +1,56 @@
+/** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
+import { errorCode } from '../engine/protocol/errors.ts';
+import { Catalogue } from '../engine/remote/catalogue.ts';
+import {
+  decodeRemoteEvent,
+  encodeRemoteEvent,
+  metadataPartitionOf,
+  partitionOfEvent,
+  type RemoteEvent,
+  remoteMetadataTopic as topic,
+} from '../engine/remote/metadata-records.ts';
+import type { Client } from './client.ts';
+import { KafkaError } from './errors.ts';
+
+/** The number of the topic's partitions; 0 if the cluster does not have it. */
+export async function remoteMetadataPartitions(client: Client): Promise<number> {
+  const exists = (await client.admin.topics()).includes(topic);
+  return exists ? (await client.admin.topic(topic)).partitions.length : 0;
+}
+
+/**
+ * All segments as of the call; none if the cluster has never tiered. Throws KafkaError, NoAnswer, and ProtocolError for
+ * a record that is no event.
+ */
+export async function readCatalogue(client: Client): Promise<Catalogue> {
+  const catalogue = new Catalogue();
+  const partitions = Array.from({ length: await remoteMetadataPartitions(client) }, (_, partition) => partition);
+  if (partitions.length === 0) return catalogue;
+  const offsetsAt = (at: 'earliest' | 'latest') =>
+    client.admin.offsets(partitions.map((partition) => ({ topic, partition, at })));
+  const starts = await offsetsAt('earliest');
+  const ends = new Map((await offsetsAt('latest')).map(({ partition, offset }) => [partition, offset]));
+  const isUnread = ({ partition, offset }: { partition: number; offset: number }) => offset < ends.get(partition)!;
+  const unread = starts.filter(isUnread).map(({ partition, offset }) => ({ topic, partition, from: offset }));
+  if (unread.length === 0) return catalogue;
+  await using reader = client.reader({ partitions: unread, outOfRange: null, fetchWaitMs: 50 });
+  do {
+    for (const { value, offset } of await reader.read({ maxRecords: 10_000 })) {
+      if (value !== null) catalogue.replay(decodeRemoteEvent(value), offset);
+    }
+  } while (reader.positions.length < unread.length || reader.positions.some(isUnread));
+  return catalogue;
+}
+
+/** Resolves when all in-sync replicas have the events. Those of one partition keep their order. */
+export async function writeRemoteEvents(client: Client, events: readonly RemoteEvent[]): Promise<void> {
+  const count = await remoteMetadataPartitions(client);
+  if (count === 0) throw new KafkaError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${topic}`);
+  await using producer = client.producer();
+  await Promise.all(
+    events.map((event) => {
+      const partition = metadataPartitionOf(partitionOfEvent(event), count);
+      return producer.send({ topic, partition, value: encodeRemoteEvent(event) });
+    }),
+  );
+}

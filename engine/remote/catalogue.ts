@@ -1,0 +1,38 @@
+import type { RemoteEvent } from './metadata-records.ts';
+import { partitionDeletion } from './metadata-records.ts';
+import { PartitionCatalogue } from './partition-catalogue.ts';
+import { partitionKey, type TieredPartition } from './segment-metadata.ts';
+
+/** All segments in the tier, as the records of `__remote_log_metadata` describe them. */
+export class Catalogue {
+  private readonly byKey = new Map<string, PartitionCatalogue>();
+
+  /** Undefined if the partition has no segments in the tier. The object is valid until its last segment is deleted. */
+  of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalogue | undefined {
+    return this.byKey.get(partitionKey(partition));
+  }
+
+  partitions(): IterableIterator<PartitionCatalogue> {
+    return this.byKey.values();
+  }
+
+  /** `recordOffset`: where the event stands in its partition of `__remote_log_metadata`. */
+  replay(event: RemoteEvent, recordOffset: number): void {
+    if (event.kind === 'segment') {
+      const { segment } = event;
+      const partition = this.of(segment) ?? new PartitionCatalogue(segment);
+      this.byKey.set(partitionKey(segment), partition);
+      partition.add(segment, recordOffset);
+    } else if (event.kind === 'change') {
+      const partition = this.of(event);
+      partition?.change(event.segmentId, event);
+      if (partition?.segments.length === 0) this.forget(event);
+    } else if (event.kind === 'partition' && event.state === partitionDeletion.finished) {
+      this.forget(event);
+    }
+  }
+
+  forget(partition: TieredPartition): void {
+    this.byKey.delete(partitionKey(partition));
+  }
+}

@@ -1,0 +1,110 @@
+/** Questions and answers between a shard and the remote thread. Either may die and start again without the other. */
+
+/** A kind of question. Questions and answers are plain data, and are copied on their way. */
+export interface Service<Question, Answer> {
+  readonly name: string;
+  /** Never set; it carries the types. */
+  readonly types?: (question: Question) => Answer;
+}
+
+/** Why a question has no answer: the other side is not there, has started again, or has failed. */
+export class LinkError extends Error {}
+
+export type LinkReply<Answer> = (error: Error | null, answer?: Answer) => void;
+
+export type LinkMessage =
+  | { readonly kind: 'hello' | 'welcome' }
+  | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly question: unknown }
+  | { readonly kind: 'answer'; readonly id: string; readonly failure: string | null; readonly answer: unknown };
+
+/** Beyond this many unanswered questions, more fail at once: the other side is stuck, or dead and not started again. */
+const mostPending = 10_000;
+
+/** One end. Its owner passes to `receive` what the other end sends, in order; a thread that is not there gets nothing. */
+export class Link {
+  /** Called when the other end is first heard, and whenever it has started again. */
+  onConnected: () => void = () => {};
+  private readonly send: (message: LinkMessage) => void;
+  private readonly life: string;
+  private readonly services = new Map<string, (question: never, reply: LinkReply<unknown>) => void>();
+  private readonly pending = new Map<string, LinkReply<never>>();
+  private askedCount = 0;
+  private isUp = false;
+
+  /** `life`: differs for each start of this end, so that an answer to an earlier one is not taken for its own. */
+  constructor(life: string, send: (message: LinkMessage) => void) {
+    this.life = life;
+    this.send = send;
+  }
+
+  get isConnected(): boolean {
+    return this.isUp;
+  }
+
+  /** Tells the other end that this one has started. To be called once, when all services are there. */
+  open(): void {
+    this.send({ kind: 'hello' });
+  }
+
+  /** `answer` calls `reply` once, at once or later. */
+  serve<Question, Answer>(
+    service: Service<Question, Answer>,
+    answer: (question: Question, reply: LinkReply<Answer>) => void,
+  ): void {
+    this.services.set(service.name, answer);
+  }
+
+  /** The same for a function that returns a promise. */
+  serveAsync<Question, Answer>(service: Service<Question, Answer>, answer: (question: Question) => Promise<Answer>) {
+    this.serve(service, (question, reply) => void answer(question).then((value) => reply(null, value), reply));
+  }
+
+  /** `done` is called once, at once if the other end is not there. There is no time limit. */
+  ask<Question, Answer>(service: Service<Question, Answer>, question: Question, done: LinkReply<Answer>): void {
+    if (!this.isUp) done(new LinkError('the other thread has not started yet'));
+    else if (this.pending.size >= mostPending) done(new LinkError('the other thread does not answer'));
+    else {
+      const id = `${this.life}/${this.askedCount++}`;
+      this.pending.set(id, done);
+      this.send({ kind: 'ask', id, service: service.name, question });
+    }
+  }
+
+  /** The same as a promise. */
+  call<Question, Answer>(service: Service<Question, Answer>, question: Question): Promise<Answer> {
+    return new Promise((resolve, reject) =>
+      this.ask(service, question, (error, answer) => (error === null ? resolve(answer as Answer) : reject(error))),
+    );
+  }
+
+  receive(message: LinkMessage): void {
+    if (message.kind === 'ask') {
+      this.answer(message.id, message.service, message.question);
+    } else if (message.kind === 'answer') {
+      const done = this.pending.get(message.id);
+      this.pending.delete(message.id);
+      done?.(message.failure === null ? null : new LinkError(message.failure), message.answer as never);
+    } else if (message.kind === 'hello' || !this.isUp) {
+      if (message.kind === 'hello') this.send({ kind: 'welcome' });
+      this.fail('the other thread has started again');
+      this.isUp = true;
+      this.onConnected();
+    }
+  }
+
+  /** Fails all questions under way, and later ones until the other end starts again. */
+  fail(reason: string): void {
+    this.isUp = false;
+    const lost = [...this.pending.values()];
+    this.pending.clear();
+    for (const done of lost) done(new LinkError(reason));
+  }
+
+  private answer(id: string, service: string, question: unknown): void {
+    const reply: LinkReply<unknown> = (error, answer) =>
+      this.send({ kind: 'answer', id, failure: error?.message ?? null, answer });
+    const answer = this.services.get(service);
+    if (answer === undefined) reply(new LinkError(`nothing serves ${service}`));
+    else answer(question as never, reply);
+  }
+}

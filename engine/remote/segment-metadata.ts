@@ -1,0 +1,40 @@
+import type { NodeId, TopicId, Uuid } from '../base/brands.ts';
+import type { EpochStart } from '../log/epoch-checkpoint.ts';
+
+/** By their numbers in `__remote_log_metadata`. */
+export const segmentState = { copyStarted: 0, copyFinished: 1, deleteStarted: 2, deleteFinished: 3 } as const;
+export type SegmentState = (typeof segmentState)[keyof typeof segmentState];
+
+/** The topic's id and the number identify it; the name is part of the names of its objects. */
+export interface TieredPartition {
+  readonly topic: string;
+  readonly topicId: TopicId;
+  readonly partition: number;
+}
+
+/** What is known about one segment in the tier: Apache Kafka's RemoteLogSegmentMetadata. */
+export interface RemoteSegment extends TieredPartition {
+  /** New for each attempt to copy a segment. */
+  readonly segmentId: Uuid;
+  readonly startOffset: number;
+  /** The last offset that it covers, not the one after. */
+  readonly endOffset: number;
+  readonly maxTimestampMs: number;
+  /** The size of its `.log` file. */
+  readonly sizeBytes: number;
+  /** The leader epochs of its records, ascending and never empty. */
+  readonly epochs: readonly EpochStart[];
+  /** True: it certainly has no aborted transactions. */
+  readonly isTransactionIndexEmpty: boolean;
+  /** What the store returned for the copy, and wants back. */
+  readonly customMetadata: Uint8Array | null;
+  readonly state: SegmentState;
+  /** The broker that last changed the state, and when. */
+  readonly brokerId: NodeId;
+  readonly eventTimestampMs: number;
+}
+
+/** A partition's key in maps. */
+export function partitionKey({ topicId, partition }: Omit<TieredPartition, 'topic'>): string {
+  return `${topicId}:${partition}`;
+}

@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 /** First words of `millrace` that are commands (cli/millrace.ts). `start` begins the command line of a node. */
 export const commandWords = new Set([
   'apply',
+  'backup',
   'balance',
   'certificate',
   'cluster',

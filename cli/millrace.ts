@@ -2,6 +2,7 @@
 import { Command as Commander, CommanderError, Option } from 'commander';
 import manifest from '#package.json' with { type: 'json' };
 import type { Command } from './kit/command.ts';
+import { addBackup } from './millrace/backup.ts';
 import { addBalance } from './millrace/balance.ts';
 import { addCertificate } from './millrace/certificate.ts';
 import { addCompletion } from './millrace/completion.ts';
@@ -67,6 +68,7 @@ export function makeProgram(context: Context): Commander {
     addDlq,
     addConfig,
     addDeclare,
+    addBackup,
     addCertificate,
     addTop,
     addDashboards,

@@ -1,0 +1,83 @@
+/** Checks of parsed JSON against a type. Fields that a shape does not name are dropped. */
+
+/** The value at `path` is not what the format allows. */
+export class ShapeError extends Error {
+  override readonly name = 'ShapeError';
+  path = '';
+}
+
+/** Returns the value, or throws ShapeError. */
+export type Shape<T> = (value: unknown) => T;
+
+export function where<T>(expected: string, holds: (value: unknown) => boolean): Shape<T> {
+  return (value) => {
+    if (holds(value)) return value as T;
+    throw new ShapeError(`must be ${expected}`);
+  };
+}
+
+export const text = where<string>('text', (value) => typeof value === 'string');
+export const flag = where<boolean>('true or false', (value) => typeof value === 'boolean');
+export const number = where<number>('a number', Number.isFinite);
+
+export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape<number> {
+  const holds = (value: number): boolean => Number.isInteger(value) && value >= least && value <= most;
+  return where(`a whole number from ${least} to ${most}`, (value) => holds(value as number));
+}
+
+export function matching(expected: string, pattern: RegExp): Shape<string> {
+  return where(expected, (value) => typeof value === 'string' && pattern.test(value));
+}
+
+export function oneOf<const T extends string>(...choices: readonly T[]): Shape<T> {
+  return where(`one of ${choices.join(', ')}`, (value) => choices.includes(value as T));
+}
+
+export function orNull<T>(shape: Shape<T>): Shape<T | null> {
+  return (value) => (value === null ? null : shape(value));
+}
+
+const anyList = where<readonly unknown[]>('a list', Array.isArray);
+const anyObject = where<Readonly<Record<string, unknown>>>(
+  'an object',
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+);
+
+export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
+  return (value) => anyList(value).map((each, index) => within(index, shape, each));
+}
+
+export function mapOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
+  return (value) => {
+    return Object.fromEntries(Object.entries(anyObject(value)).map(([key, each]) => [key, within(key, shape, each)]));
+  };
+}
+
+export function fields<T>(shapes: { readonly [Key in keyof T]-?: Shape<T[Key]> }): Shape<T> {
+  const entries = Object.entries<Shape<unknown>>(shapes);
+  return (value) => {
+    const found = anyObject(value);
+    const checked: Record<string, unknown> = {};
+    for (const [key, shape] of entries) checked[key] = within(key, shape, found[key]);
+    return checked as T;
+  };
+}
+
+/** Adds a rule between fields. `faultIn` returns what is wrong, or null. */
+export function ruled<T>(shape: Shape<T>, faultIn: (value: T) => string | null): Shape<T> {
+  return (value) => {
+    const checked = shape(value);
+    const fault = faultIn(checked);
+    if (fault !== null) throw new ShapeError(fault);
+    return checked;
+  };
+}
+
+function within<T>(key: string | number, shape: Shape<T>, value: unknown): T {
+  try {
+    return shape(value);
+  } catch (error) {
+    if (error instanceof ShapeError) error.path = `/${key}${error.path}`;
+    throw error;
+  }
+}

@@ -1,6 +1,5 @@
 /**
- * The commands by name, started by `bin/command.js` and the scripts beside it. Each is loaded only when it is named, and
- * all are bundled into one file, because that starts quickest.
+ * The commands by name, started by `bin/command.js` and the scripts beside it. Each is loaded only when it is named.
  */
 import type { Command } from './kit/command.ts';
 import { runProcess } from './kit/run-command.ts';

@@ -12,17 +12,19 @@ import { packageEntries, writePackageTypes } from './package-types.ts';
 import { packagesBesideBundle } from './packed-manifest.ts';
 import { repositoryRoot } from './source-files.ts';
 
+const payloadJob = 'workers/jobs/check-payloads.ts';
+
 /** Modules that a thread begins with: they keep their places, so that they find each other (workers/thread-module-url.ts). */
 const entries = [
   'bin/main.ts',
   'bin/run.ts',
   'workers/shard.ts',
   'workers/metrics.ts',
-  'workers/gateway.ts',
-  'gateway/work-on-schemas.ts',
-  ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot }),
-  'cli/commands.ts',
+  ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: [payloadJob] }),
 ];
+
+/** No start of a node waits for these, so they share their code: each would hold the client and the registry again. */
+const sharingEntries = ['cli/commands.ts', 'workers/gateway.ts', 'gateway/work-on-schemas.ts', payloadJob];
 
 /** Packages that are bundled ask for Node's modules in this way. */
 const requireOfPackages = `import { createRequire as makeRequire } from 'node:module';
@@ -79,12 +81,13 @@ if (bundler !== null) {
     metafile: true,
     logLevel: 'warning',
   } satisfies BuildOptions;
-  const { metafile } = await bundler.build({
-    ...common,
-    entryPoints: entries,
-    format: 'esm',
-    banner: { js: requireOfPackages },
-  });
+  const modules = { ...common, format: 'esm', banner: { js: requireOfPackages } } satisfies BuildOptions;
+  const builds = await Promise.all([
+    bundler.build({ ...modules, entryPoints: entries }),
+    // Shared files lie as deep as the entries, so paths from `import.meta` lead to the same places.
+    bundler.build({ ...modules, entryPoints: sharingEntries, splitting: true, chunkNames: 'cli/[name]-[hash]' }),
+  ]);
+  const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs));
   // Jest loads packages with a `require` of its own, which knows no ES modules. The node for tests is a script, because
   // V8 keeps the bytecode of a script that has run (workers/cached-embedded.ts).
   await bundler.build({
@@ -97,7 +100,7 @@ if (bundler !== null) {
     banner: { js: urlOfRequired },
   });
   const ofConsole = await buildConsole(join(partial, 'console'));
-  writeFileSync(join(partial, 'licences.txt'), licenceTexts([...Object.keys(metafile.inputs), ...ofConsole]));
+  writeFileSync(join(partial, 'licences.txt'), licenceTexts([...inputs, ...ofConsole]));
   for (const [name, exported] of Object.entries(packageEntries)) {
     const lines = exported.map((each) => `exports.${each} = require('./bundled.cjs').${each};\n`);
     writeFileSync(join(partial, `embed/${name}.cjs`), lines.join(''));

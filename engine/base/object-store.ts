@@ -79,6 +79,8 @@ export interface ObjectStore {
   readonly address: string;
   /** Writes or replaces the whole object, or nothing. Resolves with its size when it is durable and was seen there. */
   put(key: string, body: Body, signal?: StopSignal): Promise<number>;
+  /** As `put` of another object's bytes. Between buckets of one S3 server they do not pass through this process. */
+  copyFrom(source: ObjectStore, sourceKey: string, key: string, signal?: StopSignal): Promise<number>;
   /** Failures, `missing` too, come while it is read. It never ends early without one. Null: the whole object. */
   get(key: string, range: ByteRange | null, signal?: StopSignal): ByteStream;
   /** Null if there is no such object. */

@@ -1,0 +1,107 @@
+// What the two layouts share: finding, reading, listing and deleting a segment. Either reads a borrowed segment of both.
+import {
+  type ByteRange,
+  type ByteStream,
+  listAll,
+  type ObjectStore,
+  readAll,
+  type StopSignal,
+  StoreError,
+} from '../base/object-store.ts';
+import type {
+  IndexKind,
+  PartitionName,
+  SegmentContent,
+  SegmentDescription,
+  SegmentName,
+  SegmentObject,
+  SegmentStore,
+  StoredSegment,
+} from '../base/segment-store.ts';
+import { AivenReader, maxIndexBytes } from './aiven/aiven-reader.ts';
+import type { KeyRing } from './aiven/key-ring.ts';
+import { borrowedMetadata, decodeCustomMetadata } from './custom-metadata.ts';
+import { checkPrefix } from './object-keys.ts';
+import { endings, mainKeyOf, parseSegmentKey, partitionKeyOf } from './segment-keys.ts';
+
+type Layout = SegmentStore['layout'];
+
+export abstract class BucketSegments implements SegmentStore {
+  readonly layout: Layout;
+  readonly objects: ObjectStore;
+  readonly prefix: string;
+  protected readonly aiven: AivenReader;
+
+  constructor(layout: Layout, objects: ObjectStore, prefix: string, keys: KeyRing | null) {
+    checkPrefix(prefix);
+    this.layout = layout;
+    this.objects = objects;
+    this.prefix = prefix;
+    this.aiven = new AivenReader(objects, keys);
+  }
+
+  abstract copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<Uint8Array | null>;
+
+  async *fetch(segment: StoredSegment, range: ByteRange, signal?: StopSignal): ByteStream {
+    const { layout, stem } = this.locate(segment);
+    if (layout === 'aiven') yield* this.aiven.fetch(stem, range, signal);
+    else yield* this.objects.get(stem + endings.local.log, range, signal);
+  }
+
+  async fetchIndex(segment: StoredSegment, kind: IndexKind, signal?: StopSignal): Promise<Uint8Array | null> {
+    const { layout, stem } = this.locate(segment);
+    if (layout === 'aiven') return await this.aiven.fetchIndex(stem, kind, signal);
+    const key = stem + endings.local[kind];
+    try {
+      return await readAll(this.objects.get(key, null, signal), maxIndexBytes, this.objects.address + key);
+    } catch (error) {
+      if (kind !== 'transaction' || !(error instanceof StoreError) || error.reason !== 'missing') throw error;
+      // "No transaction was aborted" must not be said of a segment that is gone.
+      if ((await this.objects.head(stem + endings.local.log, signal)) === null) throw error;
+      return null;
+    }
+  }
+
+  async delete(segment: StoredSegment, signal?: StopSignal): Promise<void> {
+    const { layout, stem, isBorrowed } = this.locate(segment);
+    if (isBorrowed) return;
+    this.aiven.forget(stem);
+    // The object that was written last goes first, so that half a segment never looks whole.
+    const names = Object.values<string>(endings[layout]);
+    for (const ending of layout === 'aiven' ? names.reverse() : names) await this.objects.delete(stem + ending, signal);
+  }
+
+  async *list(partition: PartitionName | null, signal?: StopSignal): AsyncIterable<SegmentObject> {
+    const prefix = this.prefix + (partition === null ? '' : partitionKeyOf(this.layout, partition));
+    for await (const object of listAll(this.objects, prefix, signal)) {
+      const segment = this.segmentOf(object.key);
+      if (segment !== null) yield { ...object, segment };
+    }
+  }
+
+  segmentOf(key: string): SegmentName | null {
+    return key.startsWith(this.prefix) ? parseSegmentKey(this.layout, key.slice(this.prefix.length)) : null;
+  }
+
+  keysOf(segment: StoredSegment): readonly string[] {
+    const { layout, stem } = this.locate(segment);
+    const needed = Object.values<string>(endings[layout]).filter((ending) => ending !== endings.local.transaction);
+    return needed.map((ending) => stem + ending);
+  }
+
+  borrow(source: StoredSegment, prefix: string, layout: Layout): Uint8Array {
+    return borrowedMetadata(source, prefix, layout);
+  }
+
+  isBorrowed(segment: StoredSegment): boolean {
+    return this.locate(segment).isBorrowed;
+  }
+
+  /** The stem is a key without its ending. */
+  private locate(segment: StoredSegment): { layout: Layout; stem: string; isBorrowed: boolean } {
+    const { prefix, mainKey, borrowedLayout } = decodeCustomMetadata(segment.customMetadata);
+    const layout = borrowedLayout ?? this.layout;
+    const stem = (prefix ?? this.prefix) + (mainKey ?? mainKeyOf(layout, segment));
+    return { layout, stem, isBorrowed: borrowedLayout !== undefined };
+  }
+}

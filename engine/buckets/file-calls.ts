@@ -1,0 +1,83 @@
+// Calls of the file system for a directory store. A network file system may hang, and each call that hangs holds one of
+// the threads that the whole process has for files. So only a few run at a time, and callers can stop waiting.
+import { type StopSignal, StoreError, type StoreFailure } from '../base/object-store.ts';
+import { checkSignal, untilStopped } from './stopping.ts';
+
+const reasons: Readonly<Record<string, StoreFailure>> = {
+  ENOENT: 'missing',
+  EACCES: 'forbidden',
+  EPERM: 'forbidden',
+  EROFS: 'forbidden',
+  ENOSPC: 'full',
+  EDQUOT: 'full',
+  EFBIG: 'full',
+  ENAMETOOLONG: 'refused',
+  ENOTDIR: 'refused',
+  EISDIR: 'refused',
+  EEXIST: 'refused',
+};
+
+export function hasCode(error: unknown, ...codes: string[]): boolean {
+  return codes.includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
+/** Null where `work` fails with one of the codes. */
+export async function unless<T>(work: Promise<T>, ...codes: string[]): Promise<T | null> {
+  try {
+    return await work;
+  } catch (error) {
+    if (hasCode(error, ...codes)) return null;
+    throw error;
+  }
+}
+
+export class FileCalls {
+  private freeCount: number;
+  private readonly waiting = new Set<() => void>();
+
+  constructor(parallelCount: number) {
+    this.freeCount = parallelCount;
+  }
+
+  /** Fails with StoreError. `undo` gets a result that came after the caller had stopped. */
+  async run<T>(
+    what: string,
+    signal: StopSignal | undefined,
+    call: () => Promise<T>,
+    undo?: (late: T) => Promise<void>,
+  ): Promise<T> {
+    checkSignal(signal, what);
+    if (this.freeCount > 0) this.freeCount--;
+    else await this.turn(what, signal);
+    const work = call().finally(() => this.release());
+    try {
+      return await untilStopped(work, signal, what);
+    } catch (error) {
+      if (undo !== undefined) void Promise.allSettled([work.then(undo)]);
+      if (error instanceof StoreError) throw error;
+      const { code = '', message } = error as NodeJS.ErrnoException;
+      throw new StoreError(reasons[code] ?? 'unreachable', `${what} failed: ${message.split(',')[0]}`);
+    }
+  }
+
+  private async turn(what: string, signal: StopSignal | undefined): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.waiting.add(resolve);
+    try {
+      await untilStopped(promise, signal, what);
+    } catch (error) {
+      // The turn may have come at the same moment.
+      if (!this.waiting.delete(resolve)) this.release();
+      throw error;
+    }
+  }
+
+  private release(): void {
+    const [next] = this.waiting;
+    if (next === undefined) this.freeCount++;
+    else {
+      this.waiting.delete(next);
+      next();
+    }
+  }
+}

@@ -1,0 +1,32 @@
+// The layout of Apache Kafka's LocalTieredStorage: the files of a segment as they are, in one directory a partition.
+import type { ObjectStore, StopSignal } from '../base/object-store.ts';
+import type { SegmentContent, SegmentDescription, StoredSegment } from '../base/segment-store.ts';
+import { BucketSegments } from './bucket-segments.ts';
+import { exactly } from './pieces.ts';
+import { endings, mainKeyOf } from './segment-keys.ts';
+
+export class LocalLayout extends BucketSegments {
+  private readonly deletes: boolean;
+
+  /** `objects` is the directory that Apache's key `dir` names. `deletes` is its `delete.enable`. */
+  constructor(objects: ObjectStore, options: { readonly prefix?: string; readonly deletes?: boolean } = {}) {
+    super('local', objects, options.prefix ?? 'kafka-tiered-storage/', null);
+    this.deletes = options.deletes ?? true;
+  }
+
+  async copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<null> {
+    const stem = this.prefix + mainKeyOf('local', segment);
+    const log = exactly(content.log, segment.sizeBytes, `The log for ${mainKeyOf('local', segment)}`);
+    // The log comes last: where it is, a transaction index that is not there was never written.
+    for (const kind of ['transaction', 'offset', 'time', 'leaderEpoch', 'producerSnapshot'] as const) {
+      const bytes = content[kind];
+      if (bytes !== null) await this.objects.put(stem + endings.local[kind], bytes, signal);
+    }
+    await this.objects.put(stem + endings.local.log, log, signal);
+    return null;
+  }
+
+  override async delete(segment: StoredSegment, signal?: StopSignal): Promise<void> {
+    if (this.deletes) await super.delete(segment, signal);
+  }
+}

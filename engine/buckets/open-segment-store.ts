@@ -1,0 +1,139 @@
+// From a broker's configuration to its store. The names of Java classes choose our equals of them.
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
+import { accessSync, constants, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ObjectStore } from '../base/object-store.ts';
+import type { SegmentStore } from '../base/segment-store.ts';
+import { AivenLayout, customFieldNames } from './aiven/aiven-layout.ts';
+import { type KeyPair, KeyRing } from './aiven/key-ring.ts';
+import { DirectoryStore } from './directory-store.ts';
+import { LocalLayout } from './local-layout.ts';
+import { keyProblem } from './object-keys.ts';
+import type { Environment } from './s3/credentials.ts';
+import { S3Client } from './s3/s3-client.ts';
+import { s3Options } from './s3/s3-settings.ts';
+import { S3Store } from './s3/s3-store.ts';
+import { StoreSettings } from './store-settings.ts';
+
+const managerKey = 'remote.log.storage.manager.class.name';
+const aivenManager = 'io.aiven.kafka.tieredstorage.RemoteStorageManager';
+const localManager = 'org.apache.kafka.server.log.remote.storage.LocalTieredStorage';
+const backendPackage = 'io.aiven.kafka.tieredstorage.storage.';
+const s3Backend = `${backendPackage}s3.S3Storage`;
+const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
+/** OAEP with SHA3-512 needs 130 bytes beside the 32 of a data key. */
+const leastKeyBits = 1296;
+
+type Backend = (storage: StoreSettings, env: Environment) => ObjectStore;
+
+function absent(instead: string): Backend {
+  return (storage) => {
+    throw storage.error('backend.class', `names a store that Millrace does not have. ${instead}`);
+  };
+}
+
+/** A new kind of store is an ObjectStore and a row here. */
+const backends = new Map<string, Backend>([
+  [s3Backend, (storage, env) => new S3Store(new S3Client(s3Options(storage.required('s3.bucket.name'), storage, env)))],
+  [directoryBackend, (storage) => openDirectory(storage, 'root', null)],
+  [
+    `${backendPackage}gcs.GcsStorage`,
+    absent(`Use ${s3Backend} with s3.endpoint.url=https://storage.googleapis.com and an HMAC key.`),
+  ],
+  [
+    `${backendPackage}azure.AzureBlobStorage`,
+    absent(`Use ${s3Backend} with an S3 gateway in front of the container, or ${directoryBackend} with a mount of it.`),
+  ],
+]);
+
+/** `properties` are all of the broker's, as they were written. Sends no request. An error names the key at fault. */
+export function openSegmentStore(
+  properties: ReadonlyMap<string, string>,
+  env: Environment = process.env,
+): SegmentStore {
+  const broker = new StoreSettings(properties, '');
+  const settings = StoreSettings.ofBroker(properties);
+  const manager = broker.text(managerKey);
+  if (manager === aivenManager) return openAiven(settings, env);
+  if (manager !== localManager) {
+    const found = manager === undefined ? 'is not set' : `is ${manager}, and Java classes cannot be loaded`;
+    throw broker.error(managerKey, `${found}. Use ${aivenManager} or ${localManager}.`);
+  }
+  const deletes = settings.flag('delete.enable') ?? true;
+  return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage'), { deletes });
+}
+
+function openDirectory(settings: StoreSettings, key: string, made: string | null): ObjectStore {
+  const root = settings.required(key);
+  try {
+    if (made !== null) mkdirSync(join(root, made), { recursive: true });
+    if (!statSync(root).isDirectory()) throw new Error(`${root} is a file`);
+    accessSync(root, constants.W_OK);
+  } catch (error) {
+    throw settings.error(key, `must be a writable directory: ${(error as Error).message}`);
+  }
+  return new DirectoryStore(root);
+}
+
+function openAiven(settings: StoreSettings, env: Environment): SegmentStore {
+  if ((settings.text('segment.format')?.toLowerCase() ?? 'kafka') !== 'kafka') {
+    throw settings.error('segment.format', 'must be kafka: Millrace writes no Iceberg tables');
+  }
+  const prefix = settings.text('key.prefix') ?? '';
+  const problem = keyProblem(`${prefix}x`);
+  if (problem !== null) throw settings.error('key.prefix', `cannot begin an object's name: ${problem}`);
+  const compresses = settings.flag('compression.enabled') ?? false;
+  const isHeuristic = settings.flag('compression.heuristic.enabled') ?? false;
+  if (isHeuristic && !compresses) {
+    throw settings.error('compression.heuristic.enabled', `needs ${settings.nameOf('compression.enabled')}=true`);
+  }
+  const customFields = settings.list('custom.metadata.fields.include').map((name) => {
+    const known = customFieldNames.find((each) => each === name);
+    if (known !== undefined) return known;
+    throw settings.error('custom.metadata.fields.include', `takes ${customFieldNames.join(', ')}, not ${name}`);
+  });
+  const options = {
+    prefix,
+    customFields,
+    chunkBytes: settings.number('chunk.size', 1, 2 ** 30 - 1),
+    compression: isHeuristic ? ('heuristic' as const) : compresses,
+    keys: settings.flag('encryption.enabled') ? readKeyRing(settings.under('encryption.')) : null,
+    uploadBytesPerSecond: settings.number('upload.rate.limit.bytes.per.second', 1 << 20, 2 ** 31 - 1),
+  };
+  const storage = settings.under('storage.');
+  const name = storage.text('backend.class');
+  const backend = backends.get(name ?? '');
+  if (backend === undefined) {
+    throw storage.error('backend.class', `is ${name ?? 'not set'}. Use ${s3Backend} or ${directoryBackend}.`);
+  }
+  return new AivenLayout(backend(storage, env), options);
+}
+
+function readKeyRing(settings: StoreSettings): KeyRing {
+  const activeId = settings.required('key.pair.id');
+  const pairs = new Map<string, KeyPair>();
+  for (const id of settings.list('key.pairs')) {
+    if (id.includes(':')) throw settings.error('key.pairs', `has the id ${id}; an id has no colon`);
+    const pair = settings.under(`key.pairs.${id}.`);
+    const publicKey = readKey(pair, 'public.key.file', createPublicKey);
+    const privateKey = readKey(pair, 'private.key.file', createPrivateKey);
+    // Segments would be written that nobody can read.
+    if (!createPublicKey(privateKey).equals(publicKey)) {
+      throw pair.error('private.key.file', `does not belong to ${pair.nameOf('public.key.file')}`);
+    }
+    pairs.set(id, { publicKey, privateKey });
+  }
+  if (!pairs.has(activeId)) throw settings.error('key.pairs', `must list ${activeId}, the active key pair`);
+  return new KeyRing(activeId, pairs);
+}
+
+function readKey(settings: StoreSettings, name: string, parse: (pem: string) => KeyObject): KeyObject {
+  const path = settings.required(name);
+  try {
+    const key = parse(new TextDecoder().decode(readFileSync(path)));
+    if (key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) >= leastKeyBits) return key;
+    throw new Error('it is too short or of another kind');
+  } catch (error) {
+    throw settings.error(name, `must name an RSA key of 2048 bits or more in PEM: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,54 @@
+// Streams of bytes, cut and counted.
+import { type Body, type ByteRange, type ByteStream, StoreError } from '../base/object-store.ts';
+
+export function piecesOf(body: Body): ByteStream | Iterable<Uint8Array> {
+  return body instanceof Uint8Array ? [body] : body;
+}
+
+export function sizeOf(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+}
+
+export function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  return pieces.length === 1 ? pieces[0] : Buffer.concat(pieces);
+}
+
+/** Cuts a body into groups of pieces without copying. Group `i` has `sizeAt(i)` bytes (above 0), the last may have fewer. */
+export async function* cut(body: Body, sizeAt: (index: number) => number): AsyncGenerator<Uint8Array[], void> {
+  let group: Uint8Array[] = [];
+  let index = 0;
+  let wantedBytes = 0;
+  for await (let piece of piecesOf(body)) {
+    while (piece.length > 0) {
+      if (group.length === 0) wantedBytes = sizeAt(index++);
+      const taken = piece.subarray(0, wantedBytes);
+      group.push(taken);
+      wantedBytes -= taken.length;
+      piece = piece.subarray(taken.length);
+      if (wantedBytes > 0) continue;
+      yield group;
+      group = [];
+    }
+  }
+  if (group.length > 0) yield group;
+}
+
+/** The same bytes; `damaged` in place of the end if they are not exactly `sizeBytes`. */
+export async function* exactly(body: Body, sizeBytes: number, what: string): ByteStream {
+  let seenBytes = 0;
+  for await (const piece of piecesOf(body)) {
+    seenBytes += piece.length;
+    if (seenBytes > sizeBytes) throw new StoreError('damaged', `${what} has more than its ${sizeBytes} bytes`);
+    yield piece;
+  }
+  if (seenBytes < sizeBytes) throw new StoreError('damaged', `${what} ends after ${seenBytes} of ${sizeBytes} bytes`);
+}
+
+/** Start and exclusive end of a range; the end may be Infinity. */
+export function boundsOf(range: ByteRange | null): [number, number] {
+  const start = range?.startBytes ?? 0;
+  const end = range?.endBytes ?? Number.POSITIVE_INFINITY;
+  const isWhole = Number.isSafeInteger(start) && (Number.isInteger(end) || end === Number.POSITIVE_INFINITY);
+  if (!isWhole || start < 0 || end < start) throw new StoreError('refused', `${start} to ${end} is no range of bytes`);
+  return [start, end];
+}

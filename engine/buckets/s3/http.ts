@@ -1,0 +1,93 @@
+// One HTTP request with a limit on silence. No redirect is followed.
+import { type Agent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { type ByteStream, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
+import { abortedError, checkSignal } from '../stopping.ts';
+
+export interface HttpRequest {
+  /** For messages: "Reading s3://…". */
+  readonly what: string;
+  readonly origin: URL;
+  readonly method: string;
+  readonly target: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: readonly Uint8Array[];
+  readonly agent: Agent | undefined;
+  /** For so long no byte may move before the request fails. Time in which the caller does not read is not counted. */
+  readonly silenceMs: number;
+}
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  /** Must be read, or begun and left; else call `discard`. */
+  readonly body: ByteStream;
+  discard(): void;
+}
+
+/** A failure that another try may not have. */
+export class PassingError extends StoreError {
+  /** What the server asked for in Retry-After. */
+  readonly waitMs: number;
+
+  constructor(reason: StoreFailure, message: string, waitMs = 0) {
+    super(reason, message);
+    this.waitMs = waitMs;
+  }
+}
+
+function failure(request: HttpRequest, error: unknown): StoreError {
+  if (error instanceof StoreError) return error;
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  const cause = message === 'aborted' ? 'the connection was cut' : message.trim() || code;
+  const text = `${request.what} failed at ${request.origin.host}: ${cause}`;
+  const isLasting = /CERT|UNABLE_TO_VERIFY|ERR_INVALID_CHAR/.test(code);
+  return isLasting ? new StoreError('refused', text) : new PassingError('unreachable', text);
+}
+
+function silence(request: HttpRequest): Error {
+  return new Error(`no answer for ${request.silenceMs} ms`);
+}
+
+export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<HttpAnswer> {
+  checkSignal(signal, request.what);
+  const { origin, method, headers, agent } = request;
+  const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
+  try {
+    const options = { method, path: request.target, headers, agent, timeout: request.silenceMs };
+    const sent = (origin.protocol === 'https:' ? httpsRequest : httpRequest)(origin, options, resolve);
+    const stop = () => sent.destroy(abortedError(request.what));
+    signal?.addEventListener('abort', stop);
+    sent.on('close', () => signal?.removeEventListener('abort', stop));
+    sent.on('error', reject);
+    sent.on('timeout', () => sent.destroy(silence(request)));
+    for (const piece of request.body) sent.write(piece);
+    sent.end();
+    const answer = await promise;
+    sent.setTimeout(0);
+    const { statusCode = 0 } = answer;
+    const body = piecesOf(request, answer, signal);
+    return { status: statusCode, headers: answer.headers, body, discard: () => answer.destroy() };
+  } catch (error) {
+    throw failure(request, error);
+  }
+}
+
+async function* piecesOf(request: HttpRequest, answer: IncomingMessage, signal: StopSignal | undefined): ByteStream {
+  let isWaiting = true;
+  const timer = setTimeout(() => isWaiting && answer.destroy(silence(request)), request.silenceMs).unref();
+  try {
+    for await (const piece of answer) {
+      isWaiting = false;
+      yield piece;
+      checkSignal(signal, request.what);
+      isWaiting = true;
+      timer.refresh();
+    }
+  } catch (error) {
+    checkSignal(signal, request.what);
+    throw failure(request, error);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,173 @@
+// Signed requests to one bucket, the meaning of their errors, and retries.
+import { Agent, type IncomingHttpHeaders } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+import { isIP } from 'node:net';
+import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
+import { sizeOf } from '../pieces.ts';
+import { pause, untilStopped } from '../stopping.ts';
+import type { CredentialSource } from './credentials.ts';
+import { type HttpAnswer, PassingError, send } from './http.ts';
+import { digest, encodePath, encodeQuery, sign } from './signature.ts';
+import { textOf } from './xml.ts';
+
+export interface S3Options {
+  readonly bucket: string;
+  readonly region: string;
+  readonly endpoint: URL;
+  /** The bucket is the first name of the path, not of the host. */
+  readonly isPathStyle: boolean;
+  readonly credentials: CredentialSource;
+  readonly checksCertificate: boolean;
+  readonly sendsMd5: boolean;
+  readonly storageClass: string | null;
+  readonly partBytes: number;
+  readonly silenceMs: number;
+  /** No try of a request begins later than this after the first. */
+  readonly retryForMs: number;
+}
+
+export interface S3Request {
+  readonly what: string;
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+  /** Empty for the bucket itself. */
+  readonly key: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: readonly Uint8Array[];
+  /** Statuses above 299 that the caller handles. */
+  readonly expects?: readonly number[];
+  /** The server has work to do before it answers. */
+  readonly isSlow?: boolean;
+}
+
+export interface S3Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
+
+const tryCount = 6;
+const firstWaitMs = 50;
+const maxWaitMs = 5000;
+/** A page of a thousand keys of the greatest length, all escaped, fits. */
+const maxAnswerBytes = 8 << 20;
+const slowFactor = 10;
+/** Below the 20 s after which S3 closes an idle connection. */
+const idleMs = 10_000;
+
+function reasonOf(status: number, code: string): { reason: StoreFailure; passes: boolean } {
+  if (status === 507 || /Quota.*Exceeded|StorageFull|InsufficientStorage/.test(code)) {
+    return { reason: 'full', passes: false };
+  }
+  if (status === 429 || status === 503 || /^SlowDown/.test(code)) return { reason: 'throttled', passes: true };
+  if (code === 'NoSuchKey' || code === 'NoSuchUpload') return { reason: 'missing', passes: false };
+  if (/Digest|SHA256Mismatch|IncompleteBody/.test(code)) return { reason: 'damaged', passes: true };
+  if (status === 412) return { reason: 'damaged', passes: false };
+  if (status === 401 || status === 403 || /Token/.test(code)) return { reason: 'forbidden', passes: false };
+  const passes = (status >= 500 && status !== 501) || status === 200 || status === 408;
+  if (passes || code === 'RequestTimeout' || code === 'OperationAborted')
+    return { reason: 'unreachable', passes: true };
+  return { reason: 'refused', passes: false };
+}
+
+function errorOf(what: string, { status, headers, text }: S3Answer): StoreError {
+  const code = textOf(text, 'Code');
+  const region = headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
+  const isElsewhere = (status === 301 || status === 307 || code === 'AuthorizationHeaderMalformed') && region !== '';
+  const said = [`${status} ${code}`.trim(), textOf(text, 'Message'), isElsewhere ? `its region is ${region}` : ''];
+  const cause = said.filter((part) => part !== '').join(': ');
+  const message = `${what} failed: ${cause.replace(/\p{Cc}+/gu, ' ').slice(0, 400)}`;
+  const { reason, passes } = reasonOf(status, code);
+  if (!passes) return new StoreError(reason, message);
+  return new PassingError(reason, message, Number(headers['retry-after']) * 1000 || 0);
+}
+
+/** Counts the tries of one request. */
+export class Tries {
+  private readonly retryForMs: number;
+  private failedCount = 0;
+  private startMs = performance.now();
+
+  constructor(retryForMs: number) {
+    this.retryForMs = retryForMs;
+  }
+
+  /** Bytes have arrived, so what fails later starts anew. */
+  reset(): void {
+    this.failedCount = 0;
+    this.startMs = performance.now();
+  }
+
+  /** Waits until the next try may begin, or throws the error. */
+  async failed(error: unknown, what: string, signal: StopSignal | undefined): Promise<void> {
+    if (!(error instanceof PassingError)) throw error;
+    const ownMs = firstWaitMs * 2 ** this.failedCount++ * (1 + Math.random());
+    const waitMs = Math.min(Math.max(ownMs, error.waitMs), maxWaitMs);
+    if (this.failedCount === tryCount || performance.now() + waitMs > this.startMs + this.retryForMs) {
+      throw new StoreError(error.reason, `${error.message} (try ${this.failedCount})`);
+    }
+    await pause(waitMs, signal, what);
+  }
+}
+
+export class S3Client {
+  readonly options: S3Options;
+  private readonly agent: Agent;
+  private readonly origin: URL;
+  private readonly rootPath: string;
+
+  /** `agent` replaces the pool of connections. */
+  constructor(options: S3Options, agent?: Agent) {
+    this.options = options;
+    const { endpoint, bucket } = options;
+    const pool = { keepAlive: true, maxFreeSockets: 32, timeout: idleMs };
+    const tls = options.checksCertificate ? pool : { ...pool, rejectUnauthorized: false };
+    this.agent = agent ?? (endpoint.protocol === 'https:' ? new TlsAgent(tls) : new Agent(pool));
+    const isInPath = options.isPathStyle || isIP(endpoint.hostname.replace(/[[\]]/g, '')) !== 0;
+    this.origin = new URL(isInPath ? endpoint.origin : `${endpoint.protocol}//${bucket}.${endpoint.host}`);
+    this.rootPath = endpoint.pathname.replace(/\/$/, '') + (isInPath ? `/${bucket}` : '');
+  }
+
+  /** With retries. */
+  async call(request: S3Request, signal: StopSignal | undefined): Promise<S3Answer> {
+    for (const tries = new Tries(this.options.retryForMs); ; ) {
+      try {
+        const answer = await this.read(request, await this.open(request, signal));
+        // A copy and the end of an upload send their status before they do the work.
+        if (answer.status === 200 && request.isSlow && /<Error[ >]/.test(answer.text))
+          throw errorOf(request.what, answer);
+        return answer;
+      } catch (error) {
+        await tries.failed(error, request.what, signal);
+      }
+    }
+  }
+
+  /** One try, up to the head of a good answer. */
+  async open(request: S3Request, signal: StopSignal | undefined): Promise<HttpAnswer> {
+    const { what, method, body = [] } = request;
+    const { origin, agent, options } = this;
+    const credentials = await untilStopped(options.credentials(), signal, what);
+    const path = request.key === '' ? this.rootPath || '/' : `${this.rootPath}/${encodePath(request.key)}`;
+    const query = encodeQuery(request.query ?? {});
+    const own: Record<string, string> = { ...request.headers, host: origin.host };
+    if (options.sendsMd5 && request.body !== undefined) own['content-md5'] = digest('md5', body).toString('base64');
+    const bodyHash = digest('sha256', body).toString('hex');
+    const headers = sign({ method, path, query, headers: own, bodyHash }, credentials, options.region, new Date());
+    if (method === 'PUT' || method === 'POST') headers['content-length'] = String(sizeOf(body));
+    const target = query === '' ? path : `${path}?${query}`;
+    const silenceMs = options.silenceMs * (request.isSlow ? slowFactor : 1);
+    const answer = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
+    if (answer.status < 300 || request.expects?.includes(answer.status)) return answer;
+    throw errorOf(what, await this.read(request, answer));
+  }
+
+  close(): void {
+    for (const sockets of Object.values(this.agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
+  }
+
+  private async read(request: S3Request, { status, headers, body }: HttpAnswer): Promise<S3Answer> {
+    const bytes = await readAll(body, maxAnswerBytes, `${request.what} failed: the answer`);
+    return { status, headers, text: new TextDecoder().decode(bytes) };
+  }
+}

@@ -1,0 +1,98 @@
+// The keys of Aiven's S3Storage, and the variables of AWS's tools where a key is not set.
+import { type StoreSettings, StoreSettingsError } from '../store-settings.ts';
+import {
+  type CredentialSource,
+  credentialsOf,
+  type Environment,
+  fromEnvironment,
+  fromProfile,
+  fromPropertiesFile,
+  fromWebIdentity,
+} from './credentials.ts';
+import type { S3Options } from './s3-client.ts';
+
+const defaultPartBytes = 8 << 20;
+const defaultSilenceMs = 15_000;
+const defaultRetryForMs = 30_000;
+/** Longer times are cut to this; Node's timers hold 24 days. */
+const dayMs = 86_400_000;
+const providerKey = 'aws.credentials.provider.class';
+
+function urlOf(text: string, name: string): URL {
+  const url = URL.parse(text);
+  if (url !== null && /^https?:$/.test(url.protocol) && url.username + url.password + url.search === '') return url;
+  throw new StoreSettingsError(`${name} must be like https://host:port, without a user or a query`);
+}
+
+function awsUrl(service: string, region: string): URL {
+  return new URL(`https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
+}
+
+function endpointIn(env: Environment, name: string): URL | null {
+  const found = [name, 'AWS_ENDPOINT_URL'].find((each) => env[each]);
+  return found === undefined ? null : urlOf(env[found]!, found);
+}
+
+function credentialSource(storage: StoreSettings, env: Environment, region: string): CredentialSource {
+  const ways = ['aws.access.key.id', 'aws.credentials.file', providerKey].filter(
+    (key) => storage.text(key) !== undefined,
+  );
+  if (ways.length > 1) throw storage.error(ways[0], `and ${storage.nameOf(ways[1])} cannot both be set`);
+  const [id, secret] = [storage.text('aws.access.key.id'), storage.text('aws.secret.access.key')];
+  const fixed = credentialsOf(id, secret, storage.text('aws.session.token'));
+  if (fixed !== null) return async () => fixed;
+  if (id !== undefined || secret !== undefined) {
+    throw storage.error('aws.access.key.id', `and ${storage.nameOf('aws.secret.access.key')} must be set together`);
+  }
+  const file = storage.text('aws.credentials.file');
+  if (file !== undefined) return fromPropertiesFile(file);
+  const tokenService = () => endpointIn(env, 'AWS_ENDPOINT_URL_STS') ?? awsUrl('sts', region);
+  const chain = new Map([
+    ['EnvironmentVariableCredentialsProvider', () => fromEnvironment(env)],
+    ['WebIdentityTokenFileCredentialsProvider', () => fromWebIdentity(env, tokenService)],
+    ['ProfileCredentialsProvider', () => fromProfile(env)],
+  ]);
+  const provider = storage.text(providerKey)?.split('.').pop() ?? 'DefaultCredentialsProvider';
+  const isAny = provider === 'DefaultCredentialsProvider';
+  if (!isAny && !chain.has(provider)) {
+    throw storage.error(providerKey, `names ${provider}; Millrace has the equals of ${[...chain.keys()].join(', ')}`);
+  }
+  for (const [name, find] of chain) {
+    const source = isAny || name === provider ? find() : null;
+    if (source !== null) return source;
+  }
+  throw new StoreSettingsError(
+    'There are no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE ' +
+      `and AWS_ROLE_ARN, or write ~/.aws/credentials; a broker also takes ${storage.nameOf('aws.access.key.id')}`,
+  );
+}
+
+/** Sends no request. Throws StoreSettingsError, or StoreError for a file of credentials. */
+export function s3Options(bucket: string, storage: StoreSettings, env: Environment): S3Options {
+  if (!/^\w[\w.-]{1,254}$/.test(bucket))
+    throw new StoreSettingsError(`${JSON.stringify(bucket)} is not the name of a bucket`);
+  const region = storage.text('s3.region') ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || 'us-east-1');
+  if (!/^[\w-]{1,63}$/.test(region))
+    throw new StoreSettingsError(`${JSON.stringify(region)} is not the name of a region`);
+  const url = storage.text('s3.endpoint.url');
+  const own =
+    url === undefined ? endpointIn(env, 'AWS_ENDPOINT_URL_S3') : urlOf(url, storage.nameOf('s3.endpoint.url'));
+  const storageClass = storage.text('s3.storage.class') ?? 'STANDARD';
+  if (!/^[A-Z_]+$/.test(storageClass)) throw storage.error('s3.storage.class', `cannot be ${storageClass}`);
+  const time = (key: string, otherwiseMs: number) => Math.min(storage.number(key, 1, 2 ** 63) ?? otherwiseMs, dayMs);
+  const retryForMs = time('s3.api.call.timeout', defaultRetryForMs);
+  return {
+    bucket,
+    region,
+    endpoint: own ?? awsUrl('s3', region),
+    // A name with a dot does not fit the certificate of AWS's hosts.
+    isPathStyle: storage.flag('s3.path.style.access.enabled') ?? (own !== null || !/^[a-z\d-]+$/.test(bucket)),
+    credentials: credentialSource(storage, env, region),
+    checksCertificate: storage.flag('aws.certificate.check.enabled') ?? true,
+    sendsMd5: storage.flag('s3.legacy.md5.plugin.enabled') ?? false,
+    storageClass: storageClass === 'STANDARD' ? null : storageClass,
+    partBytes: storage.number('s3.multipart.upload.part.size', 5 << 20, 2 ** 31 - 1) ?? defaultPartBytes,
+    silenceMs: Math.min(time('s3.api.call.attempt.timeout', defaultSilenceMs), retryForMs),
+    retryForMs,
+  };
+}

@@ -1,0 +1,73 @@
+/** A proxy on loopback in front of a test's S3 server, which delays, cuts and answers by itself. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+export type HttpFault =
+  /** The server does not see the request. With status 200 and no body, a write is confirmed and forgotten. */
+  | { readonly status: number; readonly body?: string; readonly headers?: Record<string, string> }
+  /** The request is passed on when the promise resolves. */
+  | { readonly until: Promise<unknown> }
+  /** `request`: before the server sees it. `answer`: after the server has done its work. */
+  | { readonly cut: 'request' | 'answer' }
+  /** So many bytes of the answer's body pass. Then the connection is cut, or falls silent. */
+  | { readonly afterBytes: number; readonly next: 'cut' | 'silence' }
+  | null;
+
+export interface FaultyProxy {
+  readonly url: string;
+  /** Asked for each request, with a line such as `PUT /bucket/key?partNumber=1`. */
+  fault: (line: string) => HttpFault;
+  /** The lines of all requests. */
+  readonly seen: string[];
+  stop(): Promise<void>;
+}
+
+export function s3Error(status: number, code: string): HttpFault {
+  return { status, body: `<Error><Code>${code}</Code><Message>Said by the proxy</Message></Error>` };
+}
+
+async function pass(target: string, asked: IncomingMessage, reply: ServerResponse, fault: HttpFault): Promise<void> {
+  if (fault !== null && 'status' in fault) {
+    asked.resume().on('end', () => reply.writeHead(fault.status, fault.headers).end(fault.body));
+    return;
+  }
+  if (fault !== null && 'until' in fault) await fault.until;
+  if (reply.destroyed || (fault !== null && 'cut' in fault && fault.cut === 'request')) return void reply.destroy();
+  const passed = request(target, { method: asked.method, path: asked.url, headers: asked.headers }, (answer) => {
+    answer.on('error', () => reply.destroy());
+    if (fault !== null && 'cut' in fault) return void answer.resume().on('end', () => reply.destroy());
+    reply.writeHead(answer.statusCode ?? 502, answer.headers);
+    if (fault === null || !('afterBytes' in fault)) return void answer.pipe(reply);
+    const pieces: Buffer[] = [];
+    answer.on('data', (piece) => pieces.push(piece));
+    answer.on('end', () => {
+      reply.write(
+        Buffer.concat(pieces).subarray(0, fault.afterBytes),
+        () => fault.next === 'cut' && reply.socket?.end(),
+      );
+    });
+  });
+  passed.on('error', () => reply.destroy());
+  reply.on('close', () => reply.writableFinished || passed.destroy());
+  asked.pipe(passed);
+}
+
+export async function startFaultyProxy(target: string): Promise<FaultyProxy> {
+  const server = createServer((asked, reply) => {
+    const line = `${asked.method} ${asked.url}`;
+    proxy.seen.push(line);
+    void pass(target, asked, reply, proxy.fault(line));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const proxy: FaultyProxy = {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    fault: () => null,
+    seen: [],
+    async stop() {
+      server.close().closeAllConnections();
+      await once(server, 'close');
+    },
+  };
+  return proxy;
+}

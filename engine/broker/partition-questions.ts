@@ -8,6 +8,8 @@ export type PartitionQuestion =
       readonly readCommitted: boolean;
       /** As in a Fetch: only consumers are held to what is committed, and a `comparer` may ask any replica. */
       readonly replicaId: number;
+      /** For a look-up in the tier. Absent or 0: the broker's own limit. */
+      readonly timeoutMs?: number;
     }
   | { readonly kind: 'epochEnds'; readonly items: readonly EpochEndItem[] }
   | { readonly kind: 'deleteRecords'; readonly items: readonly DeleteRecordsItem[] }

@@ -2,14 +2,20 @@ import { type CompressionCodec, CompressionError, compressionCodec } from '../ba
 import { logLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
-import { batchBaseOffset, batchCodec, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
+import {
+  batchBaseOffset,
+  batchCodec,
+  batchLastOffset,
+  batchMaxTimestamp,
+  batchSizeBytes,
+} from '../protocol/records/batch-view.ts';
 import { isOldBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { upgradeOldBatch } from '../protocol/records/upgrade-old-batch.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from './batch-scanner.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
 import { type Finished, type LogDone, LogError } from './log-error.ts';
-import type { LogState } from './log-state.ts';
+import type { LogEnvironment, LogState } from './log-state.ts';
 import type { Segment, SegmentIndexes } from './segment.ts';
 
 /** Special timestamps of ListOffsets, which stand for a place in the log. */
@@ -30,7 +36,7 @@ export interface OffsetAndTimestamp {
   readonly leaderEpoch: number;
 }
 
-const noSuchOffset: OffsetAndTimestamp = { offset: -1, timestampMs: -1, leaderEpoch: -1 };
+export const noSuchOffset: OffsetAndTimestamp = { offset: -1, timestampMs: -1, leaderEpoch: -1 };
 
 /**
  * The first record with a timestamp at or after `timestampMs`, or the special place. `latest` is the end of the log;
@@ -197,7 +203,7 @@ function findByHeader(
   );
 }
 
-/** Searches the records of one batch. For a batch that is too large to inflate, its first offset is the answer. */
+/** Searches the records of one batch. */
 function findInBatch(
   state: LogState,
   segment: Segment,
@@ -211,23 +217,35 @@ function findInBatch(
   state.disk.read(segment.file, positionBytes, batch, false, (error, read) => {
     if (error !== null) return done(error, null);
     if (read < batch.length) return done(new LogError('corrupt', `${segment.file.path} at ${positionBytes}`), null);
-    const header = new StoredHeader().open(batch, 0, startOffset);
-    const baseOffset = batchBaseOffset(header.bytes, header.at);
-    const whole = at(state, Math.max(baseOffset, startOffset), batchMaxTimestamp(header.bytes, header.at));
-    if (batch.length < sizeBytes) return done(null, whole);
-    const cursor = openRecords(state, batch);
-    if (cursor === null) return done(null, whole);
-    while (cursor.next()) {
-      if (cursor.timestampMs < timestampMs || cursor.offset < startOffset) continue;
-      return done(null, at(state, cursor.offset, cursor.timestampMs));
-    }
-    return done(null, cursor.fault === null ? null : whole);
+    const found = findTimeInBatch(state.environment, batch, timestampMs, startOffset);
+    return done(null, found === null ? null : at(state, found.offset, found.timestampMs));
   });
 }
 
+export type RecordCodecs = Pick<LogEnvironment, 'checksum' | 'compression'>;
+
+/** If the records cannot be read, or `batch` has only their beginning, the first offset is the answer. */
+export function findTimeInBatch(
+  codecs: RecordCodecs,
+  batch: Uint8Array,
+  timestampMs: number,
+  startOffset: number,
+): Omit<OffsetAndTimestamp, 'leaderEpoch'> | null {
+  const header = new StoredHeader().open(batch, 0, startOffset);
+  const offset = Math.max(batchBaseOffset(header.bytes, header.at), startOffset);
+  const whole = { offset, timestampMs: batchMaxTimestamp(header.bytes, header.at) };
+  if (whole.timestampMs < timestampMs) return null;
+  const cursor = batch.length < batchSizeBytes(batch, 0) ? null : openRecords(codecs, batch);
+  if (cursor === null) return whole;
+  while (cursor.next()) {
+    if (cursor.timestampMs < timestampMs || cursor.offset < startOffset) continue;
+    return { offset: cursor.offset, timestampMs: cursor.timestampMs };
+  }
+  return cursor.fault === null ? null : whole;
+}
+
 /** Null if the records cannot be inflated within the limit. */
-function openRecords(state: LogState, batch: Uint8Array): RecordCursor | null {
-  const { checksum, compression } = state.environment;
+function openRecords({ checksum, compression }: RecordCodecs, batch: Uint8Array): RecordCursor | null {
   const cursor = new RecordCursor();
   try {
     if (isOldBatch(batch, 0)) {

@@ -7,31 +7,16 @@ import type { ReadLocation } from '../log/reader.ts';
 import type { AbortedTransaction } from '../log/transaction-index.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';
+import { diverges, failEntry, mustTell } from './fetch-entries.ts';
+import { evaluateInTier } from './fetch-from-tier.ts';
+import type { FetchMemory } from './fetch-memory.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
+import { copyVisible, partOf, type TierPage } from './tier.ts';
 import type { Watch } from './watches.ts';
 
 /** How often a look-up is repeated because a segment was replaced before the read. */
 const mostTries = 4;
-
-/** The memory that records are read into: an arena, with one count held for the receiver of the answer. */
-export interface FetchMemory {
-  /** A chunk of at least `minBytes`, or -1. Followers do not wait for clients to free memory. */
-  allocate(minBytes: number, isOfFollower: boolean): number;
-  /**
-   * The most that one answer to a consumer may have taken when it takes another chunk. It is a part of what is free, so
-   * that something is left however many clients are slow, and 0 while other requests find no memory.
-   */
-  readonly shareBytes: number;
-  /** The memory that a chunk takes. */
-  sizeOf(chunk: number): number;
-  /** The first `bytes` bytes of the chunk. */
-  view(chunk: number, bytes: number): Uint8Array;
-  release(chunk: number): void;
-  readonly largestChunkBytes: number;
-  /** The limit for a single batch, which may be larger than any chunk. */
-  readonly largestBatchBytes: number;
-}
 
 /** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
 const mostReadable = 0x7fff_ffff;
@@ -118,7 +103,7 @@ export class FetchGroup {
       const found = this.find(this.words[at + fetchEntry.row]!, this.words[at + fetchEntry.topicGeneration]!);
       if (typeof found === 'number') {
         this.partitions.push(undefined);
-        this.fail(at, found);
+        failEntry(this.words, at, found);
         continue;
       }
       this.partitions.push(found);
@@ -128,13 +113,6 @@ export class FetchGroup {
       }
     }
     opened();
-  }
-
-  /** Whether there is something to answer besides records. */
-  private mustTell(at: number): boolean {
-    const { words } = this;
-    const isElsewhere = words[at + fetchEntry.preferredReplica] !== -1;
-    return words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1 || isElsewhere;
   }
 
   private get isOfFollower(): boolean {
@@ -160,7 +138,7 @@ export class FetchGroup {
       const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
       const refused = partition.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
       if (refused === 0) return;
-      this.fail(at, refused);
+      failEntry(this.words, at, refused);
       this.partitions[index] = undefined;
     });
   }
@@ -184,7 +162,7 @@ export class FetchGroup {
       const at = this.at(index);
       const partition = this.partitions[index];
       if (partition !== undefined) this.evaluateOne(at, partition);
-      if (this.mustTell(at)) {
+      if (mustTell(this.words, at)) {
         this.mustAnswer = true;
       }
       this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, mostReadable);
@@ -226,8 +204,7 @@ export class FetchGroup {
       const at = this.at(index);
       const partition = this.partitions[index];
       if (partition === undefined) continue;
-      this.evaluateOne(at, partition);
-      if (words[at + fetchEntry.readable] === 0) continue;
+      if (this.evaluateOne(at, partition) !== null || words[at + fetchEntry.readable] === 0) continue;
       pending += 1;
       firstBatchBytes(partition.log, getWide(words, at + fetchEntry.fetchOffset), this.bound(partition), (bytes) => {
         if (!this.isCancelled) words[at + fetchEntry.firstBatch] = bytes;
@@ -251,27 +228,17 @@ export class FetchGroup {
     return this.base + index * fetchEntryWords;
   }
 
-  private fail(at: number, code: number): void {
-    const { words } = this;
-    words[at + fetchEntry.errorCode] = code;
-    words[at + fetchEntry.readable] = 0;
-    words[at + fetchEntry.divergingEpoch] = -1;
-    words[at + fetchEntry.leaderEpoch] = -1;
-    putWide(words, at + fetchEntry.highWatermark, -1);
-    putWide(words, at + fetchEntry.lastStableOffset, -1);
-    putWide(words, at + fetchEntry.logStartOffset, -1);
-  }
-
-  private evaluateOne(at: number, partition: Partition): void {
+  /** Returns the page to answer from if the records lie in the tier and are here. */
+  private evaluateOne(at: number, partition: Partition): TierPage | null {
     const { words } = this;
     words[at + fetchEntry.divergingEpoch] = -1;
     words[at + fetchEntry.preferredReplica] = -1;
     words[at + fetchEntry.readable] = 0;
     const refused = partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, this.reader.onlyOfLeaders);
     if (refused !== 0) {
-      this.fail(at, refused);
+      failEntry(this.words, at, refused);
       words[at + fetchEntry.leaderEpoch] = partition.leaderEpoch;
-      return;
+      return null;
     }
     const { log } = partition;
     const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
@@ -280,36 +247,25 @@ export class FetchGroup {
     putWide(words, at + fetchEntry.highWatermark, log.highWatermark);
     putWide(words, at + fetchEntry.lastStableOffset, log.lastStableOffset);
     putWide(words, at + fetchEntry.logStartOffset, log.logStartOffset);
-    if (this.diverges(at, partition, fetchOffset)) return;
+    if (diverges(words, at, log, fetchOffset)) return null;
     if (fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset) {
-      this.fail(at, errorCode.OFFSET_OUT_OF_RANGE);
-      return;
+      failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);
+      return null;
     }
     if (this.reader.rack !== 0) {
       const preferred = partition.preferredReplica(this.reader.rack, fetchOffset);
       words[at + fetchEntry.preferredReplica] = preferred;
-      if (preferred >= 0) return;
+      if (preferred >= 0) return null;
     }
-    if (this.isOfFollower && partition.throttle.holdsBack(this.reader.replicaId, partition.leadership)) return;
+    if (fetchOffset < log.localLogStartOffset) {
+      const page = evaluateInTier(words, at, partition, this.reader);
+      return page === 'skipped' ? this.evaluateOne(at, partition) : page;
+    }
+    if (this.isOfFollower && partition.throttle.holdsBack(this.reader.replicaId, partition.leadership)) return null;
     const bytes = log.bytesBetween(fetchOffset, this.bound(partition));
     // A reader with a limit of 0 bytes still gets the first batch of all, so there is something to read.
     words[at + fetchEntry.readable] = Math.min(bytes, Math.max(words[at + fetchEntry.maxBytes]!, 1));
-  }
-
-  /** The reader's last epoch does not match the leader's log: it must truncate (KIP-320, KIP-595). */
-  private diverges(at: number, partition: Partition, fetchOffset: number): boolean {
-    const { words } = this;
-    const lastFetchedEpoch = words[at + fetchEntry.lastFetchedEpoch]!;
-    if (lastFetchedEpoch < 0) return false;
-    const end = partition.log.endOffsetFor(lastFetchedEpoch);
-    if (end.epoch < 0 || end.endOffset < 0) {
-      this.fail(at, errorCode.OFFSET_OUT_OF_RANGE);
-      return true;
-    }
-    if (end.epoch === lastFetchedEpoch && end.endOffset >= fetchOffset) return false;
-    words[at + fetchEntry.divergingEpoch] = end.epoch;
-    putWide(words, at + fetchEntry.divergingEndOffset, end.endOffset);
-    return true;
+    return null;
   }
 
   private bound(partition: Partition): number {
@@ -320,7 +276,7 @@ export class FetchGroup {
   private readOne(at: number, partition: Partition, finished: () => void, tries = mostTries): void {
     const { words, memory } = this;
     // Budgets come from an earlier look; the answer contains the state at the time of the read.
-    this.evaluateOne(at, partition);
+    const page = this.evaluateOne(at, partition);
     const dealt = words[at + fetchEntry.budget]!;
     const minOneBatch = (dealt & atLeastOneBatch) !== 0;
     const wanted = Math.min(dealt & ~atLeastOneBatch, words[at + fetchEntry.maxBytes]!, memory.largestChunkBytes);
@@ -330,6 +286,11 @@ export class FetchGroup {
       return;
     }
     const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
+    if (page !== null) {
+      this.readPage(at, partition, page, fetchOffset, wanted, minOneBatch);
+      finished();
+      return;
+    }
     const { log } = partition;
     const bound = this.bound(partition);
     // Records that are not committed may be cut away and replaced while their pages wait in a socket, so they are not
@@ -343,7 +304,8 @@ export class FetchGroup {
       } else if (error !== null) {
         this.failRead(at, partition, error, finished);
       } else if (location.status !== 'found') {
-        if (location.status === 'out-of-range') this.fail(at, errorCode.OFFSET_OUT_OF_RANGE);
+        // Retention has passed the offset since the look above. The records may still be in the tier.
+        if (location.status === 'out-of-range') this.evaluateOne(at, partition);
         finished();
       } else {
         // If the segment was replaced or deleted since the look-up, the records are looked up again.
@@ -360,6 +322,33 @@ export class FetchGroup {
           });
       }
     });
+  }
+
+  private readPage(at: number, partition: Partition, page: TierPage, offset: number, most: number, minOne: boolean) {
+    const { memory, words } = this;
+    const part = partOf(page, offset, most, minOne);
+    const { length } = part.bytes;
+    if (length > memory.largestBatchBytes) failEntry(words, at, errorCode.MESSAGE_TOO_LARGE);
+    if (length === 0 || length > memory.largestBatchBytes || this.isCancelled) return;
+    const chunk = this.allocate(length, minOne);
+    if (chunk === -1) return;
+    const target = memory.view(chunk, length);
+    const isRaw = readsToLogEnd(this.reader);
+    if (isRaw) target.set(part.bytes);
+    words[at + fetchEntry.chunk] = chunk;
+    words[at + fetchEntry.length] = isRaw ? length : copyVisible(page, part, offset, target, partition.host.checksum);
+    if (this.reader.readCommitted && !this.putAborted(at, part.aborted)) this.giveBack(at);
+    else partition.host.tier?.served(partition, page, part.nextOffset);
+  }
+
+  /** A chunk for records, or -1. */
+  private allocate(bytes: number, minOneBatch: boolean): number {
+    const { memory } = this;
+    const mayTake = this.takenBytes === 0 || minOneBatch || this.isOfFollower || this.takenBytes < memory.shareBytes;
+    const chunk = mayTake ? memory.allocate(bytes, this.isOfFollower) : -1;
+    if (chunk === -1) this.isStarved = true;
+    else this.takenBytes += memory.sizeOf(chunk);
+    return chunk;
   }
 
   /** The records stay in their file. */
@@ -445,14 +434,11 @@ export class FetchGroup {
     again: (() => void) | undefined,
   ): void {
     const { memory, words } = this;
-    const mayTake = this.takenBytes === 0 || minOneBatch || this.isOfFollower || this.takenBytes < memory.shareBytes;
-    const chunk = mayTake ? memory.allocate(Math.min(bytes, memory.largestBatchBytes), this.isOfFollower) : -1;
+    const chunk = this.allocate(Math.min(bytes, memory.largestBatchBytes), minOneBatch);
     if (chunk === -1) {
-      this.isStarved = true;
       finished();
       return;
     }
-    this.takenBytes += memory.sizeOf(chunk);
     const target = memory.view(chunk, Math.min(bytes, memory.largestBatchBytes));
     partition.log.readInto(location, target, (error, result) => {
       if (error === null && result.lengthBytes > 0 && !this.isCancelled) {
@@ -472,7 +458,7 @@ export class FetchGroup {
         this.failRead(at, partition, error, finished);
       } else if (result.requiredBytes > bytes && minOneBatch && !this.isCancelled) {
         const { requiredBytes } = result;
-        if (requiredBytes > memory.largestBatchBytes) this.fail(at, errorCode.MESSAGE_TOO_LARGE);
+        if (requiredBytes > memory.largestBatchBytes) failEntry(this.words, at, errorCode.MESSAGE_TOO_LARGE);
         const larger = { ...location, lengthBytes: requiredBytes, endOffset: -1 };
         if (requiredBytes > memory.largestBatchBytes) finished();
         else this.readLocated(at, partition, larger, requiredBytes, true, finished, again);
@@ -483,7 +469,7 @@ export class FetchGroup {
   }
 
   private failRead(at: number, partition: Partition, error: Error, finished: () => void): void {
-    this.fail(at, partition.readFailed(error));
+    failEntry(this.words, at, partition.readFailed(error));
     this.mustAnswer = true;
     finished();
   }

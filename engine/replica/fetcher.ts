@@ -11,7 +11,8 @@ import { Reader } from '../protocol/reader.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
 import type { CopyOutcome, FollowedLog } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
-import { askForOffsets } from './leader-offsets.ts';
+import { askForOffsets, type LeaderOffset } from './leader-offsets.ts';
+import { askWhereToBegin, type ToldStart, toldOfTier } from './tier-start.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {
@@ -59,9 +60,9 @@ export interface Followed {
 
 /**
  * If the follower's offset is outside the leader's log, the leader is asked where that log ends and, if needed, where
- * it begins.
+ * it begins. The other states lead to a start behind the tier (tier-start.ts).
  */
-type FollowedState = 'fetching' | 'needsEnd' | 'needsStart';
+type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
 
 export class FollowedEntry {
   readonly followed: Followed;
@@ -70,6 +71,7 @@ export class FollowedEntry {
   delayedUntilMs = Number.NEGATIVE_INFINITY;
   /** Whether no committed record was missing when the leader last answered; false before the first answer. */
   isInSync = false;
+  tierStart: ToldStart | undefined;
 
   constructor(followed: Followed) {
     this.followed = followed;
@@ -168,9 +170,12 @@ export class Fetcher {
       else if (this.isHeldBack(entry)) wakeMs = Math.min(wakeMs, nowMs + this.options.settings().backoffMs);
       else ready.push(entry);
     }
-    const beyond = ready.find(({ state }) => state !== 'fetching');
-    if (beyond !== undefined) {
-      this.sendOffsets(ready.filter(({ state }) => state === beyond.state));
+    for (const { state } of ready) {
+      if (state === 'fetching') continue;
+      this.sendOffsets(
+        ready.filter((entry) => entry.state === state),
+        state,
+      );
       return;
     }
     if (ready.length > 0) this.sendFetch(ready);
@@ -270,6 +275,9 @@ export class Fetcher {
     // answer.
     if (!this.session.isAsAsked(entry)) {
       done();
+    } else if (data.errorCode === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
+      askWhereToBegin(entry, Number(data.logStartOffset));
+      done();
     } else if (data.errorCode !== 0) {
       this.partitionFailed(entry, data.errorCode);
       done();
@@ -300,7 +308,7 @@ export class Fetcher {
 
   private copied(entry: FollowedEntry, outcome: CopyOutcome): void {
     if (outcome === 'ok') return;
-    if (outcome === 'corrupt') this.delay(entry);
+    if (outcome === 'corrupt' || outcome === 'later') this.delay(entry);
     else this.drop(entry);
   }
 
@@ -324,14 +332,14 @@ export class Fetcher {
     entry.delayedUntilMs = this.options.clock.monotonicMs() + this.options.settings().backoffMs;
   }
 
-  private sendOffsets(entries: readonly FollowedEntry[]): void {
-    const { nodeId } = this.options;
-    const isEnd = entries[0]!.state === 'needsEnd';
-    const asked = askForOffsets(nodeId, entries, isEnd ? 'end' : 'start');
+  private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {
+    const asked = askForOffsets(this.options.nodeId, entries, state);
     const { timeoutMs } = this.options.settings();
-    this.send('offsets', apiKey.ListOffsets, asked.version, asked.body, timeoutMs, (answer) => {
+    this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (answer) => {
       const offsets = answer === null ? null : asked.read(answer);
       if (offsets === null) {
+        // A leader before Apache Kafka 4.2 closes the connection at this question.
+        if (state === 'needsTierEnd') for (const entry of entries) entry.state = 'needsLocalStart';
         this.failed();
         return;
       }
@@ -343,8 +351,12 @@ export class Fetcher {
           this.delay(entry);
           continue;
         }
+        if (state !== 'needsEnd' && state !== 'needsStart') {
+          this.toldOfTier(entry, told);
+          continue;
+        }
         copies.left += 1;
-        if (isEnd) this.toldEnd(entry, told.offset, copies.ended);
+        if (state === 'needsEnd') this.toldEnd(entry, told.offset, copies.ended);
         else this.toldStart(entry, told.offset, copies.ended);
       }
       copies.ended();
@@ -371,8 +383,23 @@ export class Fetcher {
       return;
     }
     entry.followed.log.beginAt(startOffset, (outcome) => {
+      if (entry.followed.log.skipsTieredRecords) askWhereToBegin(entry, startOffset);
       this.copied(entry, outcome);
       done();
+    });
+  }
+
+  /** Other partitions are fetched while the tier is read for this one. */
+  private toldOfTier(entry: FollowedEntry, told: LeaderOffset): void {
+    const epoch = toldOfTier(entry, told);
+    if (epoch === null) return;
+    const isWanted = (): boolean => this.entries.get(entry.followed.row) === entry;
+    entry.state = 'fetching';
+    entry.delayedUntilMs = Number.POSITIVE_INFINITY;
+    entry.followed.log.beginBehindTier({ ...entry.tierStart!, epoch }, isWanted, (outcome) => {
+      entry.delayedUntilMs = Number.NEGATIVE_INFINITY;
+      this.copied(entry, outcome);
+      this.changed();
     });
   }
 }

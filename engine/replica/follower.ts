@@ -7,8 +7,8 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
 import type { Partition } from './partition.ts';
 
-/** The result of copying. gone: this node is no longer a follower in this epoch. */
-export type CopyOutcome = 'ok' | 'corrupt' | 'failed' | 'gone';
+/** The result of copying. gone: this node is no longer a follower in this epoch. later: it is to be tried again. */
+export type CopyOutcome = 'ok' | 'corrupt' | 'later' | 'failed' | 'gone';
 
 /** The position of a follower's log, as it tells its leader. */
 export interface FollowerPosition {
@@ -16,6 +16,15 @@ export interface FollowerPosition {
   /** The epoch of the last record, -1 if there is none. */
   readonly lastEpoch: number;
   readonly logStartOffset: number;
+}
+
+/** Where a follower begins behind the tier. */
+export interface TierStart {
+  readonly logStartOffset: number;
+  /** The first offset that need not come from the tier. */
+  readonly offset: number;
+  /** The epoch of the record before it. */
+  readonly epoch: number;
 }
 
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
@@ -39,6 +48,10 @@ export interface FollowedLog {
   truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: CopyOutcome) => void): void;
   /** The leader has none of this log's records any more: the log starts again, empty. */
   beginAt(offset: number, done: (outcome: CopyOutcome) => void): void;
+  /** The log is empty, and is to copy only what the tier does not have yet (KIP-1023). */
+  readonly skipsTieredRecords: boolean;
+  /** The log starts again, empty, behind a segment of the tier, if the fetcher still `isWanted` when that is read. */
+  beginBehindTier(start: TierStart, isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void;
   /** The log is longer than the leader's. */
   cutTo(offset: number, done: (outcome: CopyOutcome) => void): void;
 }
@@ -152,6 +165,36 @@ export class FollowedPartition implements FollowedLog {
     this.change(offset, (finished) => this.partition.log.truncateFully(offset, finished), done);
   }
 
+  get skipsTieredRecords(): boolean {
+    const { log, logConfig, host } = this.partition;
+    const isEmpty = log.logEndOffset === log.logStartOffset;
+    return isEmpty && logConfig.isTiered && !logConfig.cleanupCompact && host.tier?.skipsTieredRecords === true;
+  }
+
+  beginBehindTier(start: TierStart, isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void {
+    const { logStartOffset, offset, epoch } = start;
+    const { partition } = this;
+    const { tier, replication } = partition.host;
+    const later = (reason: string): void => {
+      replication.lines.info(partition.name, { reason }, 'followers cannot begin behind the tier yet');
+      done('later');
+    };
+    // The leader has deleted more since it told its start.
+    if (offset <= logStartOffset) this.beginAt(offset, done);
+    else if (tier === undefined) later('remote.log.storage.system.enable is false on this node');
+    else {
+      tier.beginning(partition, offset - 1, epoch, (found) => {
+        if (!isWanted()) done('gone');
+        else if (typeof found === 'string') later(found);
+        else if (!partition.logConfig.isTiered) later('remote.storage.enable is false for the topic');
+        else {
+          const beginning = { ...found, logStartOffset };
+          this.change(found.localLogStartOffset, (finished) => partition.log.beginWith(beginning, finished), done);
+        }
+      });
+    }
+  }
+
   private change(
     offset: number,
     task: (finished: (error: Error | null) => void) => void,
@@ -173,6 +216,7 @@ export class FollowedPartition implements FollowedLog {
     };
     partition.copyBegan();
     task((error) => {
+      partition.host.tier?.forget(partition);
       if (error !== null) {
         partition.copyFailed(error);
         ended('failed');

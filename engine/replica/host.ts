@@ -10,6 +10,7 @@ import type { ValidationConfig } from '../log/validation/validation-types.ts';
 import type { RecordContent } from '../protocol/records/delay-marks.ts';
 import type { AlterPartitionResult, BrokerStates, ProposedChange } from './leadership.ts';
 import type { ThrottledPartitions } from './throttle.ts';
+import type { ReplicaTier } from './tier.ts';
 
 /** A topic's effective configuration, as its partitions need it. Made again when it changes. */
 export interface TopicSettings {
@@ -109,6 +110,8 @@ export interface ReplicaHost {
   readonly moves: MoveBounds;
   /** For retry topics. Where there is none, their dead letters wait. */
   readonly deadLetters?: DeadLetterSink;
+  /** Absent unless tiered storage is on. */
+  readonly tier?: ReplicaTier | undefined;
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;

@@ -1,21 +1,25 @@
 import type { NodeId } from '../base/brands.ts';
-import { encodeListOffsetsRequest, type ListOffsetsPartition } from '../protocol/generated/list-offsets-request.js';
+import { apiKey } from '../protocol/generated/api-rows.js';
+import { encodeListOffsetsRequest } from '../protocol/generated/list-offsets-request.js';
 import { decodeListOffsetsResponse } from '../protocol/generated/list-offsets-response.js';
+import { encodeOffsetForLeaderEpochRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
+import { decodeOffsetForLeaderEpochResponse } from '../protocol/generated/offset-for-leader-epoch-response.js';
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
-import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FollowedEntry } from './fetcher.ts';
 
-const listOffsetsVersion = 9;
-const place = { end: -1n, start: -2n } as const;
+const place = { needsEnd: -1n, needsStart: -2n, needsLocalStart: -4n, needsTierEnd: -6n } as const;
+const epochEndVersion = 4;
 
 export interface LeaderOffset {
   readonly errorCode: number;
   readonly offset: number;
+  readonly leaderEpoch: number;
 }
 
 export interface OffsetsQuestion {
+  readonly key: number;
   readonly version: number;
   readonly body: Uint8Array;
   /** Null: the answer is broken. A partition may be missing in it. */
@@ -23,43 +27,62 @@ export interface OffsetsQuestion {
 }
 
 /**
- * Asks where the leader's logs end or begin (ListOffsets as a follower: it gets the log's end, not the high watermark).
+ * Asks where the leader's logs end or begin (ListOffsets as a follower: it gets the log's end, not the high watermark),
+ * or where the epoch before that of a start in the tier ends.
  */
 export function askForOffsets(
   nodeId: NodeId,
   entries: readonly FollowedEntry[],
-  what: keyof typeof place,
+  what: keyof typeof place | 'needsEpoch',
 ): OffsetsQuestion {
-  const topics = new Map<string, Init<ListOffsetsPartition>[]>();
-  const byName = new Map<string, FollowedEntry>();
-  for (const entry of entries) {
-    const { topic, partition, leaderEpoch } = entry.followed;
-    byName.set(`${topic}-${partition}`, entry);
-    const partitions = topics.get(topic) ?? [];
-    topics.set(topic, partitions);
-    partitions.push({ partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp: place[what] });
-  }
+  const byTopic = [...Map.groupBy(entries, ({ followed }) => followed.topic)];
+  const byName = new Map(entries.map((entry) => [`${entry.followed.topic}-${entry.followed.partition}`, entry]));
   const writer = new Writer();
-  const request = {
-    replicaId: nodeId,
-    isolationLevel: 0,
-    topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
-  };
-  encodeListOffsetsRequest(writer, request, listOffsetsVersion);
-  return { version: listOffsetsVersion, body: writer.toBytes(), read: (answer) => readOffsets(answer, byName) };
+  if (what === 'needsEpoch') {
+    const topics = byTopic.map(([topic, some]) => ({
+      topic,
+      partitions: some.map(({ followed: { partition, leaderEpoch: currentLeaderEpoch }, tierStart }) => {
+        return { partition, currentLeaderEpoch, leaderEpoch: tierStart!.epoch - 1 };
+      }),
+    }));
+    encodeOffsetForLeaderEpochRequest(writer, { replicaId: nodeId, topics }, epochEndVersion);
+    const read = (answer: Uint8Array) => readEpochEnds(answer, byName);
+    return { key: apiKey.OffsetForLeaderEpoch, version: epochEndVersion, body: writer.toBytes(), read };
+  }
+  // Older leaders do not have the later version, and it is needed only for this question.
+  const version = what === 'needsTierEnd' ? 11 : 9;
+  const topics = byTopic.map(([name, some]) => ({
+    name,
+    partitions: some.map(({ followed: { partition, leaderEpoch } }) => {
+      return { partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp: place[what] };
+    }),
+  }));
+  encodeListOffsetsRequest(writer, { replicaId: nodeId, isolationLevel: 0, topics }, version);
+  const read = (answer: Uint8Array) => readOffsets(answer, version, byName);
+  return { key: apiKey.ListOffsets, version, body: writer.toBytes(), read };
 }
 
-function readOffsets(
-  answer: Uint8Array,
-  byName: ReadonlyMap<string, FollowedEntry>,
-): Map<FollowedEntry, LeaderOffset> | null {
-  const response = nullWhereBroken(() => decodeListOffsetsResponse(new Reader(answer), listOffsetsVersion));
+function readOffsets(answer: Uint8Array, version: number, byName: ReadonlyMap<string, FollowedEntry>) {
+  const response = nullWhereBroken(() => decodeListOffsetsResponse(new Reader(answer), version));
   if (response === null) return null;
   const offsets = new Map<FollowedEntry, LeaderOffset>();
   for (const { name, partitions } of response.topics) {
-    for (const { partitionIndex, errorCode, offset } of partitions) {
+    for (const { partitionIndex, errorCode, offset, leaderEpoch } of partitions) {
       const entry = byName.get(`${name}-${partitionIndex}`);
-      if (entry !== undefined) offsets.set(entry, { errorCode, offset: Number(offset) });
+      if (entry !== undefined) offsets.set(entry, { errorCode, offset: Number(offset), leaderEpoch });
+    }
+  }
+  return offsets;
+}
+
+function readEpochEnds(answer: Uint8Array, byName: ReadonlyMap<string, FollowedEntry>) {
+  const response = nullWhereBroken(() => decodeOffsetForLeaderEpochResponse(new Reader(answer), epochEndVersion));
+  if (response === null) return null;
+  const offsets = new Map<FollowedEntry, LeaderOffset>();
+  for (const { topic, partitions } of response.topics) {
+    for (const { partition, errorCode, endOffset, leaderEpoch } of partitions) {
+      const entry = byName.get(`${topic}-${partition}`);
+      if (entry !== undefined) offsets.set(entry, { errorCode, offset: Number(endOffset), leaderEpoch });
     }
   }
   return offsets;

@@ -82,7 +82,7 @@ export class PartitionLogOpener {
   private findDelays(disk: Disk, partition: Partition, log: PartitionLog, done: () => void): void {
     const { host } = this.options;
     loadDelayState(disk, log, host, (state) => {
-      const hasMarks = state.lastMarkedOffset >= log.logStartOffset || state.nextOffset < log.logEndOffset;
+      const hasMarks = state.lastMarkedOffset >= log.localLogStartOffset || state.nextOffset < log.logEndOffset;
       if (hasMarks || partition.validation.delays !== undefined) {
         partition.expectDelays(state);
         done();

@@ -54,7 +54,7 @@ export class Partition implements AppendTarget {
   delays: PartitionDelays | null = null;
   validation: ValidationConfig;
   private settings: TopicSettings;
-  private readonly host: ReplicaHost;
+  readonly host: ReplicaHost;
   private readonly runtime: PartitionRuntime;
   private readonly queue: AppendQueue;
   private openLog: PartitionLog | undefined;

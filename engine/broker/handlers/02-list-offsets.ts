@@ -21,7 +21,7 @@ import type { BrokerServices } from '../services.ts';
  * the answer is OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). Replica id -2, of a tool that compares
  * replicas, gets the end of the log from any of them.
  *
- * Left out: `timeoutMs` (from 10), which limits reads of tiered storage; Millrace has none.
+ * `timeoutMs` (from 10) limits a look-up in tiered storage, which then ends with REQUEST_TIMED_OUT.
  */
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
 
@@ -81,6 +81,7 @@ export function handleListOffsets(
       items: some,
       readCommitted: isolationLevel === isolation.readCommitted,
       replicaId: request.replicaId,
+      timeoutMs: request.timeoutMs,
     }),
     done: () =>
       respond({ topics: [...answers].map(([name, answered]) => ({ name, partitions: [...answered.values()] })) }),

@@ -90,7 +90,7 @@ export function loadDelayState(
   { checksum, logger }: { readonly checksum: Checksum; readonly logger: Logger },
   done: (state: DelayState) => void,
 ): void {
-  const anew = new DelayState(log.logStartOffset);
+  const anew = new DelayState(log.localLogStartOffset);
   if (!log.hadDelayFile) {
     done(anew);
     return;
@@ -99,7 +99,7 @@ export function loadDelayState(
   disk.readFile(path, mostFileBytes, (error, bytes) => {
     const found = error === null ? decodeDelayState(bytes, checksum) : null;
     const nextOffset = found?.state.nextOffset ?? Number.POSITIVE_INFINITY;
-    if (nextOffset <= log.logStartOffset) done(anew);
+    if (nextOffset <= log.localLogStartOffset) done(anew);
     else if (nextOffset <= log.logEndOffset && log.epochForOffset(nextOffset - 1) === found?.leaderEpoch) {
       done(found.state);
     } else {

@@ -81,7 +81,7 @@ export class Deliveries {
   look(): void {
     if (this.isBusy || !this.isCurrent) return;
     const { index, host, target } = this.options;
-    index.settle(0, target.log.logStartOffset - 1);
+    index.settle(0, target.log.localLogStartOffset - 1);
     const nowMs = host.clock.wallMs();
     const { nextDueMs } = index;
     if (nextDueMs <= nowMs) this.deliverDue(nowMs);
@@ -159,7 +159,7 @@ export class Deliveries {
     target.whenOpen(() => {
       if (!this.isCurrent) return;
       // DeleteRecords may have come in between.
-      const left = records.filter(({ offset }) => offset >= target.log.logStartOffset && index.has(offset));
+      const left = records.filter(({ offset }) => offset >= target.log.localLogStartOffset && index.has(offset));
       if (left.length === 0) {
         delivered(null);
         return;

@@ -125,7 +125,7 @@ export class PartitionDelays {
     if (epoch !== this.ledEpoch) this.stopDelivering();
     if (!this.isRunning) return;
     const { log } = target;
-    state.forgetBelow(log.logStartOffset);
+    state.forgetBelow(log.localLogStartOffset);
     log.keepFrom(state.neededOffset);
     if (epoch < 0 || state.nextOffset >= log.nextOffset) this.admittedCount = 0;
     if (epoch !== this.ledEpoch) {
@@ -169,7 +169,7 @@ export class PartitionDelays {
     this.stopDelivering();
     this.reading = null;
     this.unsavedBytes = Number.POSITIVE_INFINITY;
-    this.state = new DelayState(log.logStartOffset);
+    this.state = new DelayState(log.localLogStartOffset);
     log.keepFrom(this.state.neededOffset);
   }
 

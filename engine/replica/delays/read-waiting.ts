@@ -58,7 +58,7 @@ export function readWaiting(
       return;
     }
     // Offsets at which batches begin are often known without a search.
-    const from = batchOffset >= log.logStartOffset ? batchOffset : offset;
+    const from = batchOffset >= log.localLogStartOffset ? batchOffset : offset;
     log.locate(from, batchHeaderBytes, log.logEndOffset, false, (error, location) => {
       if (error !== null) next(error);
       else if (location.status !== 'found') next(new LogError('gone', `${log.directory}: offset ${offset} is deleted`));

@@ -18,6 +18,7 @@ import type {
 import { lookupTimestamp } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
+import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
@@ -118,7 +119,7 @@ const failedDelete = (code: number): DeleteRecordsAnswer => ({ errorCode: code, 
 function lookUpOffset(
   partition: Partition,
   item: ListOffsetsItem,
-  question: { readonly readCommitted: boolean; readonly replicaId: number },
+  question: Extract<PartitionQuestion, { kind: 'listOffsets' }>,
   done: (answer: ListOffsetsAnswer) => void,
 ): void {
   const { readCommitted, replicaId } = question;
@@ -140,15 +141,14 @@ function lookUpOffset(
     done({ errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: partition.leaderEpoch });
     return;
   }
-  log.lookUpOffset(item.timestampMs, (error, found) => {
-    if (error !== null) {
-      if (partition.hasLeft(log, error)) lookUpOffset(partition, item, question, done);
-      else done(failedLookup(partition.readFailed(error)));
+  findOffset(partition, item.timestampMs, question.timeoutMs ?? 0, (found) => {
+    if (typeof found === 'number') {
+      done(failedLookup(found));
       return;
     }
-    // For this reader, records above the bound do not exist yet. The start of the log always does.
-    const isStart = item.timestampMs === lookupTimestamp.earliest || item.timestampMs === lookupTimestamp.earliestLocal;
-    const hidden = !isStart && found.offset >= bound;
+    // For this reader, records above the bound do not exist yet. Places in the log always do.
+    const isRecord = item.timestampMs >= 0 || item.timestampMs === lookupTimestamp.maxTimestamp;
+    const hidden = isRecord && found.offset >= bound;
     done(
       hidden
         ? failedLookup(isUncertain ? errorCode.OFFSET_NOT_AVAILABLE : 0)

@@ -3,6 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { type Acknowledgement, type Acquired, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { ShareKey, ShareStateClient, StateRead } from '../../protocol/share-state.ts';
+import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Watch } from '../../replica/watches.ts';
 import type { ShareSettings } from '../../share/settings.ts';
@@ -11,6 +12,7 @@ import { recordState } from '../../share/spans.ts';
 import { DeadLetterSender, type SenderHost } from './dead-letter-sender.ts';
 import { FetchQueue } from './fetch-queue.ts';
 import type { ReadAheads } from './read-ahead.ts';
+import { shareReadError } from './read-page.ts';
 import { RecordDealer } from './record-dealer.ts';
 import { coordinatorRetryMs, outcomeForMember, StoredState } from './stored-state.ts';
 import type { FetchSource, Seat } from './waiting-fetch.ts';
@@ -217,10 +219,11 @@ export class LedShare implements FetchSource {
       found(reset === 'earliest' ? log.logStartOffset : log.highWatermark);
       return;
     }
-    log.lookUpOffset(Math.max(0, Math.floor(this.host.clock.wallMs() - reset)), (error, { offset }) => {
+    findOffset(partition, Math.max(0, Math.floor(this.host.clock.wallMs() - reset)), 0, (first) => {
       if (!this.stillLeads()) return;
-      if (error !== null) this.end({ errorCode: partition.readFailed(error), errorMessage: null });
-      else found(offset < 0 ? log.highWatermark : Math.min(offset, log.highWatermark));
+      const { highWatermark } = partition.log;
+      if (typeof first === 'number') this.end({ errorCode: shareReadError(first), errorMessage: null });
+      else found(first.offset < 0 ? highWatermark : Math.min(first.offset, highWatermark));
     });
   }
 

@@ -1,8 +1,10 @@
 import { LogError } from '../../log/log-error.ts';
 import type { ReadLocation } from '../../log/reader.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { copyVisible, partOf, tierPage } from '../../replica/tier.ts';
 
 /** How often a read is repeated because its segment was replaced. */
 const mostTries = 4;
@@ -41,6 +43,10 @@ export function readPage(
     else done(partition.readFailed(error));
   };
   const nothing = (upTo: number): void => done({ from, upTo, bytes: emptyBytes, aborted: [], hidesControl: false });
+  if (from < log.localLogStartOffset && from >= log.logStartOffset) {
+    readTier(partition, request, done, nothing);
+    return;
+  }
   const read = (location: ReadLocation): void => {
     const target = new Uint8Array(location.lengthBytes);
     log.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
@@ -62,4 +68,34 @@ export function readPage(
     else if (location.status === 'found') read(location);
     else nothing(location.status === 'empty' ? Math.max(from, bound) : from);
   });
+}
+
+/** Whether a read would bring nothing, because the tier is still read. The partition's watches are told of its end. */
+export function waitsForTier(partition: Partition, from: number, maxBytes: number, readsCommitted: boolean): boolean {
+  return from < partition.log.localLogStartOffset && tierPage(partition, from, maxBytes, readsCommitted) === null;
+}
+
+/** Share consumers do not know these errors of the tier, and would give up. */
+export function shareReadError(code: number): number {
+  const isOfTier = code === errorCode.OFFSET_OUT_OF_RANGE || code === errorCode.REQUEST_TIMED_OUT;
+  return isOfTier ? errorCode.KAFKA_STORAGE_ERROR : code;
+}
+
+function readTier(
+  partition: Partition,
+  { from, maxBytes, readsCommitted }: PageRequest,
+  done: (page: Page | number) => void,
+  nothing: (upTo: number) => void,
+): void {
+  const page = tierPage(partition, from, maxBytes, readsCommitted);
+  if (page === null) nothing(from);
+  else if (typeof page === 'number') done(shareReadError(page));
+  else {
+    const part = partOf(page, from, maxBytes, true);
+    const target = new Uint8Array(part.bytes.length);
+    const bytes = target.subarray(0, copyVisible(page, part, from, target, partition.host.checksum));
+    partition.host.tier?.served(partition, page, part.nextOffset);
+    const aborted = readsCommitted ? part.aborted : [];
+    done({ from, upTo: part.nextOffset, bytes, aborted, hidesControl: page.hasDelayMarks });
+  }
 }

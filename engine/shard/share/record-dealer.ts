@@ -4,10 +4,11 @@ import type { ShareSettings } from '../../share/settings.ts';
 import type { SharePartition } from '../../share/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';
 import { ReadAhead, type ReadAheads } from './read-ahead.ts';
-import { type Page, readPage } from './read-page.ts';
+import { type Page, readPage, waitsForTier } from './read-page.ts';
 import type { Seat } from './waiting-fetch.ts';
 
 const leastReadBytes = 256 * 1024;
+const tierPageBytes = 1024 * 1024;
 /** Records that came back may lie far before the new ones. A fetch does not read all that is between them. */
 const mostBytesAfterReturned = 1024 * 1024;
 /** After so many reads without a pause, other work has its turn. */
@@ -42,7 +43,9 @@ export class RecordDealer {
   readableBytes(): number {
     const from = this.options.records.nextOffset();
     const { log } = this.options.partition;
-    return from < 0 ? 0 : log.bytesBetween(Math.max(from, log.logStartOffset), this.bound());
+    const first = Math.max(from, log.logStartOffset);
+    if (from < 0 || first >= this.bound()) return 0;
+    return first < log.localLogStartOffset ? Number.POSITIVE_INFINITY : log.bytesBetween(first, this.bound());
   }
 
   /** Serves fetches in their order. False: it waits for a read, and calls `resume` after it. */
@@ -56,8 +59,9 @@ export class RecordDealer {
       const bound = this.bound();
       if (from < 0 || from >= bound) break;
       if (!seat.fetch.wants()) index += 1;
-      else if (!this.mustRead(seat, from, bound)) index = this.serve(seat, from) ? 0 : index + 1;
-      else if (++reads <= readsAtOnce) this.read(seat, from, bound);
+      else if (!this.mustRead(seat, from, bound) || this.waitsForTier(from)) {
+        index = this.serve(seat, from) ? 0 : index + 1;
+      } else if (++reads <= readsAtOnce) this.read(seat, from, bound);
       else {
         this.isReading = true;
         clock.schedule(0, () => this.readEnded());
@@ -90,6 +94,11 @@ export class RecordDealer {
     return ahead.upTo < Math.min(bound, endOffset + this.wantedCount(fetch)) && ahead.bytesFrom(from) < enoughBytes;
   }
 
+  private waitsForTier(needed: number): boolean {
+    const from = this.ahead.has(needed) ? this.ahead.upTo : needed;
+    return waitsForTier(this.options.partition, from, tierPageBytes, this.readsCommitted);
+  }
+
   private wantedCount({ leftRecords }: Seat['fetch']): number {
     return Math.min(leftRecords, this.options.settings().maxLocks);
   }
@@ -116,8 +125,9 @@ export class RecordDealer {
   private take(page: Page | number, needed: number, bound: number): void {
     if (typeof page === 'number') {
       for (const seat of [...this.options.queue.seats]) seat.fail({ errorCode: page, errorMessage: null });
-    } else if (page.upTo === page.from) this.emptyRead = { from: page.from, bound };
-    else this.ahead.add(page, needed);
+    } else if (page.upTo > page.from) this.ahead.add(page, needed);
+    // What lies in the tier comes later, also if the bound stays.
+    else if (page.from >= this.options.partition.log.localLogStartOffset) this.emptyRead = { from: page.from, bound };
   }
 
   private readEnded(): void {

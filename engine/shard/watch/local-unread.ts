@@ -108,6 +108,14 @@ function unreadIn(partition: Partition, offset: number, done: (answer: UnreadAns
   }
   const { log } = partition;
   const endOffset = log.highWatermark;
+  const first = Math.max(offset, log.logStartOffset);
+  if (first < log.localLogStartOffset) {
+    // A scrape does not read the store: the lag is at least the age of the newest record in that segment.
+    const { tier } = partition.host;
+    if (tier === undefined) done({ endOffset, timestampMs: unreadTime.unknown });
+    else tier.timeAround(partition, first, (timestampMs) => done({ endOffset, timestampMs }));
+    return;
+  }
   log.timeAtOffset(offset, endOffset, (error, timestampMs) => {
     if (error === null) done({ endOffset, timestampMs });
     else if (partition.hasLeft(log, error)) unreadIn(partition, offset, done);

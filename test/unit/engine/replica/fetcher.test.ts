@@ -6,16 +6,18 @@ import { decodeFetchRequest } from '#engine/protocol/generated/fetch-request.js'
 import { encodeFetchResponse, type FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import { decodeListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
 import { encodeListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
+import { decodeOffsetForLeaderEpochRequest } from '#engine/protocol/generated/offset-for-leader-epoch-request.js';
+import { encodeOffsetForLeaderEpochResponse } from '#engine/protocol/generated/offset-for-leader-epoch-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Fetcher } from '#engine/replica/fetcher.ts';
-import type { CopyOutcome, FollowedLog } from '#engine/replica/follower.ts';
+import type { CopyOutcome, FollowedLog, TierStart } from '#engine/replica/follower.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
-const [fetchVersion, offsetsVersion] = [17, 9];
+const fetchVersion = 17;
 
 /** Says what was done to it, and answers as it is told. */
 class ScriptedLog implements FollowedLog {
@@ -25,6 +27,17 @@ class ScriptedLog implements FollowedLog {
   outcome: CopyOutcome = 'ok';
   isThrottled = false;
   isOnline = true;
+  skipsTieredRecords = false;
+  /** Ends the start behind the tier that is under way. */
+  endTierStart: (outcome: CopyOutcome) => void = () => {};
+
+  beginBehindTier(start: TierStart, _isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void {
+    this.done.push(`behind the tier at ${start.offset} after epoch ${start.epoch}, from ${start.logStartOffset}`);
+    this.endTierStart = (outcome) => {
+      if (outcome === 'ok') this.endOffset = start.offset;
+      done(outcome);
+    };
+  }
 
   position() {
     return { endOffset: this.endOffset, lastEpoch: this.lastEpoch, logStartOffset: 0 };
@@ -144,15 +157,26 @@ class Script {
     this.answer({ sessionId: 5, responses: [{ topicId, partitions }] });
   }
 
-  answerOffset(place: bigint, offset: bigint): void {
+  answerOffset(place: bigint, offset: bigint, leaderEpoch = -1): void {
+    const offsetsVersion = place === -6n ? 11 : 9;
     assert.equal(this.sent?.key, apiKey.ListOffsets);
     const request = decodeListOffsetsRequest(new Reader(this.sent!.body), offsetsVersion);
     assert.equal(request.replicaId, 2);
     const { partitionIndex, timestamp, currentLeaderEpoch } = request.topics[0]!.partitions[0]!;
     assert.deepEqual([timestamp, currentLeaderEpoch], [place, 4]);
     const writer = new Writer();
-    const topics = [{ name: 'orders', partitions: [{ partitionIndex, offset }] }];
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex, offset, leaderEpoch }] }];
     encodeListOffsetsResponse(writer, { topics }, offsetsVersion);
+    this.reply(writer.toBytes());
+  }
+
+  answerEpochEnd(asked: number, leaderEpoch: number, endOffset: bigint): void {
+    assert.equal(this.sent?.key, apiKey.OffsetForLeaderEpoch);
+    const request = decodeOffsetForLeaderEpochRequest(new Reader(this.sent!.body), 4);
+    assert.equal(request.topics[0]!.partitions[0]!.leaderEpoch, asked);
+    const writer = new Writer();
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch, endOffset }] }];
+    encodeOffsetForLeaderEpochResponse(writer, { topics }, 4);
     this.reply(writer.toBytes());
   }
 
@@ -336,4 +360,41 @@ test('a leader that refuses very many partitions is logged with one line', () =>
     script.logger.lines.map(({ fields }) => fields),
     [{ leader: 1, errorCode: 6, count: 1000, partitions: [0, 1, 2, 3, 4].map((partition) => `orders-${partition}`) }],
   );
+});
+
+const moved = { partitionIndex: 0, errorCode: errorCode.OFFSET_MOVED_TO_TIERED_STORAGE, logStartOffset: 5n };
+
+test('a follower begins at the local start of its leader, and other partitions go on meanwhile', () => {
+  const script = new Script();
+  const log = script.add(0);
+  script.add(1);
+  script.fetcher.changed();
+  script.answerPartitions(moved);
+  script.answerOffset(-4n, 100n, 3);
+  // Epoch 3 begins exactly at the local start, and the leader never had epoch 2.
+  script.answerEpochEnd(2, 1, 100n);
+  assert.deepEqual(log.done, ['behind the tier at 100 after epoch 1, from 5']);
+  assert.equal(script.asked(), '5/1 -0');
+  log.endTierStart('later');
+  script.clock.advance(1000);
+  script.answer({ sessionId: 5, responses: [] });
+  script.answerPartitions(moved);
+  script.answerOffset(-4n, 120n, 3);
+  script.answerEpochEnd(2, 1, 100n);
+  assert.equal(log.done[1], 'behind the tier at 120 after epoch 3, from 5');
+  log.endTierStart('ok');
+  assert.match(script.asked(), / 0@120/);
+});
+
+test('an empty follower skips what the tier has, if its leader knows where that ends', () => {
+  for (const isKnown of [true, false]) {
+    const script = new Script();
+    const log = script.add(0);
+    log.skipsTieredRecords = true;
+    script.fetcher.changed();
+    script.answerPartitions(moved);
+    script.answerOffset(-6n, isKnown ? 300n : -1n, 0);
+    if (!isKnown) script.answerOffset(-4n, 100n, 0);
+    assert.deepEqual(log.done, [`behind the tier at ${isKnown ? 300 : 100} after epoch 0, from 5`]);
+  }
 });

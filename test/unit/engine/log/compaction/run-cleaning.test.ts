@@ -162,7 +162,7 @@ test('a log that is not to be compacted any more is not cleaned any further', as
   const { disk, fixture, log } = await filled();
   const before = recordsIn(await batchesOf(log));
   const beforeReplace = (): void =>
-    log.setConfig({ ...defaultLogConfig, ...config, cleanupCompact: false, cleanupDelete: true });
+    void log.setConfig({ ...defaultLogConfig, ...config, cleanupCompact: false, cleanupDelete: true });
   const report = await cleanTestLog(log, jobsOver(disk, { beforeReplace }), fixture.clock.nowMs);
   assert.equal(report.status, 'stopped');
   assert.deepEqual(recordsIn(await batchesOf(log)), before);

@@ -1,0 +1,95 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+
+export interface Cached {
+  readonly sizeBytes: number;
+  /** The cache has given it up. */
+  dropped(): void;
+}
+
+export interface CacheBounds {
+  mostBytes(): number;
+  /** What was read and not used yet is not given up for something else before this time. */
+  readonly promisedMs: number;
+  /** Nothing stays longer after its last use. */
+  keptMs(): number;
+}
+
+/**
+ * Accounts for the memory of a cache. What nobody has used yet is protected for a while: otherwise many readers would
+ * push out each other's bytes, and none would get any.
+ */
+export class BoundedCache {
+  private readonly clock: Clock;
+  private readonly bounds: CacheBounds;
+  /** Both with the time at which an entry was put there, the oldest first. */
+  private readonly unused = new Map<Cached, number>();
+  private readonly used = new Map<Cached, number>();
+  private heldBytes = 0;
+  private sweeper: Timer | undefined;
+
+  constructor(clock: Clock, bounds: CacheBounds) {
+    this.clock = clock;
+    this.bounds = bounds;
+  }
+
+  /** Includes what is reserved. */
+  get sizeBytes(): number {
+    return this.heldBytes;
+  }
+
+  /** Takes room for a read, until `release`. False: there is none now. */
+  reserve(bytes: number): boolean {
+    if (!this.makeRoom(bytes) && this.heldBytes > 0) return false;
+    this.heldBytes += bytes;
+    return true;
+  }
+
+  release(bytes: number): void {
+    this.heldBytes -= bytes;
+  }
+
+  add(entry: Cached): void {
+    this.makeRoom(entry.sizeBytes);
+    this.heldBytes += entry.sizeBytes;
+    this.unused.set(entry, this.clock.monotonicMs());
+    this.sweepLater();
+  }
+
+  /** The entry has served its purpose, and stays only as long as there is room. */
+  use(entry: Cached): void {
+    if (this.unused.delete(entry) || this.used.delete(entry)) this.used.set(entry, this.clock.monotonicMs());
+  }
+
+  drop(entry: Cached): void {
+    if (!this.unused.delete(entry) && !this.used.delete(entry)) return;
+    this.heldBytes -= entry.sizeBytes;
+    entry.dropped();
+  }
+
+  private makeRoom(bytes: number): boolean {
+    const mostBytes = this.bounds.mostBytes();
+    const lacks = (): boolean => this.heldBytes + bytes > mostBytes;
+    this.dropOlder(this.used, 0, lacks);
+    this.dropOlder(this.unused, this.bounds.promisedMs, lacks);
+    return !lacks();
+  }
+
+  private dropOlder(entries: Map<Cached, number>, ageMs: number, isNeeded: () => boolean): void {
+    const nowMs = this.clock.monotonicMs();
+    for (const [entry, atMs] of entries) {
+      if (nowMs - atMs < ageMs || !isNeeded()) return;
+      this.drop(entry);
+    }
+  }
+
+  private sweepLater(): void {
+    if (this.unused.size + this.used.size === 0) return;
+    this.sweeper ??= this.clock.schedule(sweepMs, () => {
+      this.sweeper = undefined;
+      for (const entries of [this.used, this.unused]) this.dropOlder(entries, this.bounds.keptMs(), () => true);
+      this.sweepLater();
+    });
+  }
+}
+
+const sweepMs = 10_000;

@@ -1,0 +1,56 @@
+import { findTimeInBatch, noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
+import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
+import type { AgreedSegment, PartitionCatalogue } from '../partition-catalogue.ts';
+import type { AskingLog, TimeQuestion } from './questions.ts';
+import type { SegmentRange, SegmentReader } from './segment-reader.ts';
+
+/** The time index leads close to the record, so little is read at a time. */
+const scanBytes = 256 * 1024;
+
+/** The first record in the tier with this time or a later one. The catalogue tells which segments cannot have it. */
+export async function findTime(
+  reader: SegmentReader,
+  codecs: RecordCodecs,
+  catalogue: PartitionCatalogue,
+  { log, timestampMs, isGreatest }: TimeQuestion,
+): Promise<OffsetAndTimestamp> {
+  let wantedMs = timestampMs;
+  if (isGreatest)
+    for (const { segment } of rangesOf(catalogue, log)) wantedMs = Math.max(wantedMs, segment.maxTimestampMs);
+  for (const range of rangesOf(catalogue, log)) {
+    if (range.segment.maxTimestampMs < wantedMs) continue;
+    const found = await findInSegment(reader, codecs, range, wantedMs);
+    if (found === null) continue;
+    const leaderEpoch = log.epochs.findLast(({ startOffset }) => startOffset <= found.offset)?.epoch ?? -1;
+    return { ...found, leaderEpoch };
+  }
+  return noSuchOffset;
+}
+
+function* rangesOf(catalogue: PartitionCatalogue, log: AskingLog): Generator<SegmentRange> {
+  for (let offset = log.logStartOffset; offset < log.localLogStartOffset; ) {
+    const found: AgreedSegment | undefined = catalogue.next(offset, log);
+    if (found === undefined) return;
+    yield { segment: found.segment, offset, bound: found.endOffset + 1 };
+    offset = found.endOffset + 1;
+  }
+}
+
+async function findInSegment(reader: SegmentReader, codecs: RecordCodecs, range: SegmentRange, timestampMs: number) {
+  const { segment, bound } = range;
+  const times = await reader.indexes.times(segment);
+  const entry = times.indexFor(timestampMs);
+  let offset = Math.max(range.offset, entry < 0 ? segment.startOffset : times.offsetAt(entry));
+  while (offset < bound) {
+    const position = await reader.positionFor(segment, offset);
+    const { bytes, upTo } = await reader.read({ segment, offset, bound }, position, scanBytes);
+    for (let at = 0; at < bytes.length; at += batchSizeBytes(bytes, at)) {
+      const batch = bytes.subarray(at, at + batchSizeBytes(bytes, at));
+      const found = findTimeInBatch(codecs, batch, timestampMs, range.offset);
+      if (found !== null) return found;
+    }
+    if (upTo === offset) break;
+    offset = upTo;
+  }
+  return null;
+}

@@ -1,0 +1,78 @@
+/** What shards ask the remote thread about records in the tier. */
+import type { EpochStart } from '../../log/epoch-checkpoint.ts';
+import type { OffsetAndTimestamp } from '../../log/offset-lookup.ts';
+import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import type { Lineage } from '../lineage.ts';
+import type { Service } from '../link.ts';
+import type { TieredPartition } from '../segment-metadata.ts';
+
+/** The replica that asks. */
+export interface AskingLog extends TieredPartition, Lineage {
+  readonly logStartOffset: number;
+  readonly localLogStartOffset: number;
+}
+
+export interface PageQuestion {
+  readonly log: AskingLog;
+  readonly offset: number;
+  /** No record from this offset on is read. */
+  readonly bound: number;
+  /** The first batch is read however large it is. */
+  readonly maxBytes: number;
+  /** How much the reader is expected to ask for after this page. */
+  readonly aheadBytes: number;
+  readonly readsCommitted: boolean;
+}
+
+/** All batches from the offset that was asked for up to `upTo`. Compaction may have left none. */
+export interface ReadPage {
+  readonly bytes: Uint8Array;
+  readonly upTo: number;
+  readonly hasDelayMarks: boolean;
+  readonly aborted: readonly AbortedTransaction[];
+  /** Markers in the local log from this offset on may abort more of the page; -1 if none can. */
+  readonly markersFrom: number;
+}
+
+/**
+ * - `absent`: the tier has no segment with this offset.
+ * - `loading`: `__remote_log_metadata` is not read yet.
+ * - `busy`: remote.log.reader.max.pending.tasks reads wait already.
+ * - `throttled`: the fetch quota is used up.
+ * - `failed`: the store has failed, or its bytes are damaged.
+ */
+export interface Refusal {
+  readonly refusal: 'absent' | 'loading' | 'busy' | 'throttled' | 'failed';
+}
+
+export interface TimeQuestion {
+  readonly log: AskingLog;
+  readonly timestampMs: number;
+  /** Looks for the greatest timestamp, if that is at least `timestampMs`. */
+  readonly isGreatest: boolean;
+}
+
+export interface BeginningQuestion extends TieredPartition {
+  /** A record of the leader's log, and its epoch. */
+  readonly offset: number;
+  readonly epoch: number;
+}
+
+/** The state of a log after the segment that has that record. */
+export interface TierBeginning {
+  readonly localLogStartOffset: number;
+  readonly epochs: readonly EpochStart[];
+  readonly producerSnapshot: Uint8Array;
+}
+
+export const pageService: Service<PageQuestion, ReadPage | Refusal> = { name: 'read.page' };
+/** Offset -1: no record below the local start has such a time. */
+export const timeService: Service<TimeQuestion, OffsetAndTimestamp | Refusal> = { name: 'read.time' };
+export const beginningService: Service<BeginningQuestion, TierBeginning | Refusal> = { name: 'read.beginning' };
+/** The highest offset in the tier; -1 if it has none. */
+export const highestService: Service<AskingLog, { readonly offset: number } | Refusal> = { name: 'read.highest' };
+/** The greatest timestamp of the segment with an offset. The store is not asked. */
+export const ageService: Service<
+  { readonly log: AskingLog; readonly offset: number },
+  { readonly timestampMs: number } | Refusal
+> = { name: 'read.age' };

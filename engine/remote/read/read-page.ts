@@ -1,0 +1,93 @@
+import { StoreError } from '../../base/object-store.ts';
+import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import type { AgreedSegment, PartitionCatalogue } from '../partition-catalogue.ts';
+import type { AskingLog, PageQuestion, ReadPage } from './questions.ts';
+import type { SegmentReader } from './segment-reader.ts';
+
+/** How many segments after the current one are read ahead, however small they are. */
+const mostSegmentsAhead = 4;
+
+/** The segment that has this offset in the history of the log. */
+export function segmentWith(
+  catalogue: PartitionCatalogue | undefined,
+  log: AskingLog,
+  offset: number,
+): AgreedSegment | undefined {
+  const found = catalogue?.next(offset, log);
+  return found !== undefined && found.segment.startOffset <= offset ? found : undefined;
+}
+
+/** Reads from the segment `first`, which has the offset. A page ends with its segment at the latest. */
+export async function readPage(
+  reader: SegmentReader,
+  catalogue: PartitionCatalogue,
+  first: AgreedSegment,
+  question: PageQuestion,
+): Promise<ReadPage> {
+  const { log, offset, maxBytes, aheadBytes } = question;
+  const { segment } = first;
+  const position = await reader.positionFor(segment, offset);
+  if (aheadBytes > 0) readAhead(reader, catalogue, log, first, position, maxBytes + aheadBytes);
+  const range = { segment, offset, bound: Math.min(question.bound, first.endOffset + 1) };
+  const { bytes, upTo, hasDelayMarks, hasTransactions } = await reader.read(range, position, maxBytes);
+  const aborted: AbortedTransaction[] = [];
+  const needsAborted = question.readsCommitted && hasTransactions;
+  const markersFrom = needsAborted ? await collectAborted(reader, catalogue, log, offset, upTo, aborted) : -1;
+  return { bytes, upTo, hasDelayMarks, aborted, markersFrom };
+}
+
+function readAhead(
+  reader: SegmentReader,
+  catalogue: PartitionCatalogue,
+  log: AskingLog,
+  first: AgreedSegment,
+  position: number,
+  lengthBytes: number,
+): void {
+  let current: AgreedSegment | undefined = first;
+  let [startBytes, leftBytes] = [position, lengthBytes];
+  for (let count = 0; current !== undefined && leftBytes > 0 && count <= mostSegmentsAhead; count++) {
+    if (!reader.bytes.readAhead(current.segment, startBytes, leftBytes)) return;
+    leftBytes -= current.segment.sizeBytes - startBytes;
+    startBytes = 0;
+    const next: number = current.endOffset + 1;
+    current = next < log.localLogStartOffset ? segmentWith(catalogue, log, next) : undefined;
+    // Only the index tells where the reader will enter a segment that overlaps the one before.
+    if (current?.segment.startOffset !== next) return;
+  }
+}
+
+/**
+ * Adds the aborted transactions that overlap the offsets from `from` to before `upTo`. A marker may lie any number of
+ * segments later. Returns the offset from which the search goes on in the local log, or -1 if it is complete.
+ */
+async function collectAborted(
+  reader: SegmentReader,
+  catalogue: PartitionCatalogue,
+  log: AskingLog,
+  from: number,
+  upTo: number,
+  aborted: AbortedTransaction[],
+): Promise<number> {
+  let offset = from;
+  while (offset < log.localLogStartOffset) {
+    const current = segmentWith(catalogue, log, offset);
+    if (current === undefined) {
+      const name = `${log.topic}-${log.partition}`;
+      throw new StoreError(
+        'missing',
+        `no segment of ${name} has offset ${offset}, so aborted transactions are unknown`,
+      );
+    }
+    const { segment, endOffset } = current;
+    if (!segment.isTransactionIndexEmpty) {
+      const found: AbortedTransaction[] = [];
+      const isComplete = (await reader.indexes.transactions(segment)).collect(offset, upTo, found);
+      for (const transaction of found) if (transaction.lastOffset <= endOffset) aborted.push(transaction);
+      // Markers beyond the agreed end belong to another history, and say nothing about this one.
+      if (isComplete && endOffset === segment.endOffset) return -1;
+    }
+    offset = endOffset + 1;
+  }
+  return offset;
+}

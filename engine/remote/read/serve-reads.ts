@@ -1,0 +1,175 @@
+import type { Clock } from '../../base/clock.ts';
+import { StoreError } from '../../base/object-store.ts';
+import type { IndexKind, SegmentStore } from '../../base/segment-store.ts';
+import { parseEpochs } from '../../log/epoch-checkpoint.ts';
+import { noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
+import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
+import type { Link } from '../link.ts';
+import type { PartitionCatalogue } from '../partition-catalogue.ts';
+import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';
+import { findTime } from './find-time.ts';
+import {
+  ageService,
+  type BeginningQuestion,
+  beginningService,
+  highestService,
+  type PageQuestion,
+  pageService,
+  type ReadPage,
+  type Refusal,
+  type TierBeginning,
+  type TimeQuestion,
+  timeService,
+} from './questions.ts';
+import { ReadLimiter } from './read-limiter.ts';
+import { readPage, segmentWith } from './read-page.ts';
+import { damaged, SegmentBytes } from './segment-bytes.ts';
+import { SegmentIndexes } from './segment-indexes.ts';
+import { SegmentReader } from './segment-reader.ts';
+
+/** Apache Kafka keeps a gibibyte of indexes on disk. Here they lie in memory, so there is a lower limit, too. */
+const mostIndexBytes = 64 * 1024 * 1024;
+
+const loading: Refusal = { refusal: 'loading' };
+
+type ReadCount = 'fetchRequests' | 'fetchBytes' | 'fetchErrors' | 'auxStateRequests' | 'auxStateErrors';
+
+/** What reads need of the remote thread. */
+export interface ReadHost extends RecordCodecs {
+  readonly store: SegmentStore;
+  readonly clock: Clock;
+  settings(): { number(name: string): number };
+  readonly metadata: {
+    readonly isReady: boolean;
+    partition(partition: TieredPartition): PartitionCatalogue | undefined;
+    catchUp(partition: TieredPartition): Promise<void>;
+  };
+  readonly health: { failed(what: 'read', error: unknown): void; worked(what: 'read'): void };
+  readonly counts: { add(topic: string, name: ReadCount, count: number): void };
+}
+
+/** Answers the shards' questions about records in the tier. */
+export class TierReads {
+  readonly limiter: ReadLimiter;
+  private readonly host: ReadHost;
+  private readonly reader: SegmentReader;
+
+  constructor(host: ReadHost) {
+    this.host = host;
+    const { store, clock, checksum } = host;
+    const number = (name: string): number => host.settings().number(name);
+    this.limiter = new ReadLimiter(clock, () => ({
+      atOnce: number('remote.log.reader.threads'),
+      mostWaiting: number('remote.log.reader.max.pending.tasks'),
+      bytesPerSecond: number('remote.log.manager.fetch.max.bytes.per.second'),
+      windowMs:
+        number('remote.log.manager.fetch.quota.window.num') *
+        number('remote.log.manager.fetch.quota.window.size.seconds') *
+        1000,
+    }));
+    const indexes = new SegmentIndexes(store, clock, {
+      mostBytes: () => Math.min(number('remote.log.index.file.cache.total.size.bytes'), mostIndexBytes),
+      keptMs: () => {
+        const keptMs = number('remote.log.index.file.cache.ttl.ms');
+        return keptMs < 0 ? Number.POSITIVE_INFINITY : keptMs;
+      },
+    });
+    this.reader = new SegmentReader(new SegmentBytes(store, this.limiter, clock), indexes, checksum);
+  }
+
+  serve(link: Link): void {
+    const { metadata } = this.host;
+    link.serveAsync(pageService, (question) => this.page(question));
+    link.serveAsync(timeService, (question) => this.time(question));
+    link.serveAsync(beginningService, (question) => this.beginning(question));
+    link.serveAsync(highestService, async (log) => {
+      return metadata.isReady ? { offset: metadata.partition(log)?.highestOffset(log) ?? -1 } : loading;
+    });
+    link.serveAsync(ageService, async ({ log, offset }) => {
+      if (!metadata.isReady) return loading;
+      return { timestampMs: metadata.partition(log)?.next(offset, log)?.segment.maxTimestampMs ?? -1 };
+    });
+  }
+
+  private async page(question: PageQuestion): Promise<ReadPage | Refusal> {
+    const { log, offset } = question;
+    const { metadata, counts, health } = this.host;
+    if (this.limiter.isThrottled) return { refusal: 'throttled' };
+    return this.limited(log, 'fetchErrors', async () => {
+      if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);
+      const catalogue = metadata.partition(log);
+      const first = segmentWith(catalogue, log, offset);
+      if (catalogue === undefined || first === undefined) return { refusal: 'absent' };
+      if (this.limiter.isThrottled) return { refusal: 'throttled' };
+      counts.add(log.topic, 'fetchRequests', 1);
+      try {
+        const page = await readPage(this.reader, catalogue, first, question);
+        counts.add(log.topic, 'fetchBytes', page.bytes.length);
+        health.worked('read');
+        return page;
+      } catch (error) {
+        // Retention may have deleted the segment during the read.
+        if (segmentWith(metadata.partition(log), log, offset) === undefined) return { refusal: 'absent' };
+        throw error;
+      }
+    });
+  }
+
+  private time(question: TimeQuestion): Promise<OffsetAndTimestamp | Refusal> {
+    const { log } = question;
+    const { metadata } = this.host;
+    return this.limited(log, 'fetchErrors', async () => {
+      const lastOffset = log.localLogStartOffset - 1;
+      if (segmentWith(metadata.partition(log), log, lastOffset) === undefined) await metadata.catchUp(log);
+      const catalogue = metadata.partition(log);
+      return catalogue === undefined ? noSuchOffset : findTime(this.reader, this.host, catalogue, question);
+    });
+  }
+
+  private beginning(question: BeginningQuestion): Promise<TierBeginning | Refusal> {
+    const { metadata, counts, checksum } = this.host;
+    counts.add(question.topic, 'auxStateRequests', 1);
+    return this.limited(question, 'auxStateErrors', async () => {
+      await metadata.catchUp(question);
+      const segment = metadata.partition(question)?.segmentAt(question.offset, question.epoch);
+      if (segment === undefined) {
+        counts.add(question.topic, 'auxStateErrors', 1);
+        return { refusal: 'absent' };
+      }
+      const [epochFile, producerSnapshot] = await Promise.all([
+        this.fileOf(segment, 'leaderEpoch'),
+        this.fileOf(segment, 'producerSnapshot'),
+      ]);
+      const epochs = parseEpochs(epochFile);
+      if (epochs === null) throw damaged(segment, 'its leader epochs cannot be read');
+      if (decodeProducerSnapshot(producerSnapshot, checksum) === null) {
+        throw damaged(segment, 'its producer snapshot cannot be read');
+      }
+      return { localLogStartOffset: segment.endOffset + 1, epochs, producerSnapshot };
+    });
+  }
+
+  private async fileOf(segment: RemoteSegment, kind: IndexKind): Promise<Uint8Array> {
+    const bytes = await this.host.store.fetchIndex(segment, kind);
+    if (bytes === null) throw new StoreError('missing', `segment ${segment.segmentId} has no ${kind} file`);
+    return bytes;
+  }
+
+  /** Runs a read in its turn. A failure is counted and logged here; the shard only learns that there was one. */
+  private async limited<T>(
+    { topic }: TieredPartition,
+    failures: ReadCount,
+    read: () => Promise<T | Refusal>,
+  ): Promise<T | Refusal> {
+    const { metadata, health, counts } = this.host;
+    if (!metadata.isReady) return loading;
+    if (this.limiter.isFull) return { refusal: 'busy' };
+    try {
+      return await this.limiter.run(read);
+    } catch (error) {
+      counts.add(topic, failures, 1);
+      health.failed('read', error);
+      return { refusal: 'failed' };
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** What the owner of a partition writes into its entry of a Fetch (engine/base/fetch-entry.ts), besides records. */
+import { fetchEntry } from '../base/fetch-entry.ts';
+import { putWide } from '../base/words.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { errorCode } from '../protocol/errors.ts';
+
+export function failEntry(words: Int32Array, at: number, code: number): void {
+  words[at + fetchEntry.errorCode] = code;
+  words[at + fetchEntry.readable] = 0;
+  words[at + fetchEntry.divergingEpoch] = -1;
+  words[at + fetchEntry.leaderEpoch] = -1;
+  putWide(words, at + fetchEntry.highWatermark, -1);
+  putWide(words, at + fetchEntry.lastStableOffset, -1);
+  putWide(words, at + fetchEntry.logStartOffset, -1);
+}
+
+/** Whether there is something to answer besides records. */
+export function mustTell(words: Int32Array, at: number): boolean {
+  const isElsewhere = words[at + fetchEntry.preferredReplica] !== -1;
+  return words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1 || isElsewhere;
+}
+
+/** The reader's last epoch does not match the leader's log: it must truncate (KIP-320, KIP-595). */
+export function diverges(words: Int32Array, at: number, log: PartitionLog, fetchOffset: number): boolean {
+  const lastFetchedEpoch = words[at + fetchEntry.lastFetchedEpoch]!;
+  if (lastFetchedEpoch < 0) return false;
+  const end = log.endOffsetFor(lastFetchedEpoch);
+  if (end.epoch < 0 || end.endOffset < 0) {
+    failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);
+    return true;
+  }
+  if (end.epoch === lastFetchedEpoch && end.endOffset >= fetchOffset) return false;
+  words[at + fetchEntry.divergingEpoch] = end.epoch;
+  putWide(words, at + fetchEntry.divergingEndOffset, end.endOffset);
+  return true;
+}

@@ -1,0 +1,18 @@
+/** The memory that records are read into: an arena, with one count held for the receiver of the answer. */
+export interface FetchMemory {
+  /** A chunk of at least `minBytes`, or -1. Followers do not wait for clients to free memory. */
+  allocate(minBytes: number, isOfFollower: boolean): number;
+  /**
+   * The most that one answer to a consumer may have taken when it takes another chunk. It is a part of what is free, so
+   * that something is left however many clients are slow, and 0 while other requests find no memory.
+   */
+  readonly shareBytes: number;
+  /** The memory that a chunk takes. */
+  sizeOf(chunk: number): number;
+  /** The first `bytes` bytes of the chunk. */
+  view(chunk: number, bytes: number): Uint8Array;
+  release(chunk: number): void;
+  readonly largestChunkBytes: number;
+  /** The limit for a single batch, which may be larger than any chunk. */
+  readonly largestBatchBytes: number;
+}

@@ -1,0 +1,26 @@
+import { lookupTimestamp } from '../log/offset-lookup.ts';
+import type { Partition } from './partition.ts';
+import { type Found, missingTier } from './tier.ts';
+
+/** Looks up a time or a special place of ListOffsets, on disk and in the tier. `timeoutMs` 0: the broker's limit. */
+export function findOffset(
+  partition: Partition,
+  timestampMs: number,
+  timeoutMs: number,
+  done: (found: Found) => void,
+): void {
+  const { log, host } = partition;
+  const isOfRecord = timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;
+  const needsTier = (): boolean => isOfRecord && log.logStartOffset < log.localLogStartOffset;
+  const isOfTier = timestampMs <= lookupTimestamp.latestTiered && partition.logConfig.isTiered;
+  if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, done);
+  else if (needsTier()) done(missingTier(partition));
+  else {
+    log.lookUpOffset(timestampMs, (error, found) => {
+      // The log has moved, or local retention has deleted its first segment, during the search.
+      if (error === null ? needsTier() : partition.hasLeft(log, error))
+        findOffset(partition, timestampMs, timeoutMs, done);
+      else done(error === null ? found : partition.readFailed(error));
+    });
+  }
+}

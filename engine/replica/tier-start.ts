@@ -1,0 +1,36 @@
+/**
+ * A follower whose next record lies only in the tier does not copy it. It asks its leader where to begin, and takes
+ * epochs and producers from the segment before that (KIP-405, KIP-1023).
+ */
+import type { FollowedEntry } from './fetcher.ts';
+import type { LeaderOffset } from './leader-offsets.ts';
+
+/** What the leader has told so far. */
+export interface ToldStart {
+  logStartOffset: number;
+  /** The first offset to copy, and its epoch. */
+  offset: number;
+  epoch: number;
+}
+
+/** The leader has answered OFFSET_MOVED_TO_TIERED_STORAGE, or the follower may skip what the tier has. */
+export function askWhereToBegin(entry: FollowedEntry, logStartOffset: number): void {
+  entry.tierStart = { logStartOffset: Math.max(logStartOffset, 0), offset: -1, epoch: -1 };
+  entry.state = entry.followed.log.skipsTieredRecords ? 'needsTierEnd' : 'needsLocalStart';
+}
+
+/** Takes an answer of the leader. Returns the epoch of the record before the first to copy, once that is known. */
+export function toldOfTier(entry: FollowedEntry, told: LeaderOffset): number | null {
+  const start = entry.tierStart!;
+  if (entry.state === 'needsEpoch') return told.offset >= start.offset ? told.leaderEpoch : start.epoch;
+  if (entry.state === 'needsTierEnd' && told.offset < 0) entry.state = 'needsLocalStart';
+  else if (told.offset <= entry.followed.log.position().endOffset) entry.state = 'fetching';
+  else {
+    start.offset = told.offset;
+    start.epoch = told.leaderEpoch;
+    if (start.epoch <= 0) return start.epoch;
+    // The epoch may begin exactly there.
+    entry.state = 'needsEpoch';
+  }
+  return null;
+}

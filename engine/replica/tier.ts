@@ -1,0 +1,99 @@
+/** The records of a partition below its local start, as readers on a shard get them. */
+import type { Checksum } from '../base/codec.ts';
+import type { LogBeginning } from '../log/beginning.ts';
+import type { OffsetAndTimestamp } from '../log/offset-lookup.ts';
+import type { AbortedTransaction } from '../log/transaction-index.ts';
+import { errorCode } from '../protocol/errors.ts';
+import { batchSizeBytes } from '../protocol/records/batch-view.ts';
+import { storedLastOffset } from '../protocol/records/old-batches.ts';
+import { hideWaiting } from './delays/hide-waiting.ts';
+import type { Partition } from './partition.ts';
+
+/** All batches between two offsets, checked and in memory. Compaction may have left none. The bytes never change. */
+export interface TierPage {
+  readonly from: number;
+  readonly upTo: number;
+  readonly bytes: Uint8Array;
+  readonly hasDelayMarks: boolean;
+  /** Null unless it was read for read_committed. */
+  readonly aborted: readonly AbortedTransaction[] | null;
+}
+
+/** A number in place of an answer is an error code. */
+export interface ReplicaTier {
+  /**
+   * The page with this offset, which is committed. Null: it is being read, and the partition's watches are told when
+   * there is another answer.
+   */
+  page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null;
+  /** A reader has got the page up to `nextOffset`. */
+  served(partition: Partition, page: TierPage, nextOffset: number): void;
+  /** The log was cut, so other records may get these offsets. */
+  forget(partition: Partition): void;
+  /** ListOffsets for a time, the greatest time, or the end of the tier. `timeoutMs` 0: the broker's limit. */
+  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: Found) => void): void;
+  /** The greatest timestamp of the segment with this offset; -1 if it is not known. */
+  timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void;
+  /** How a log begins after the segment in which `offset` has this epoch. A text says why that is not known. */
+  beginning(
+    partition: Partition,
+    offset: number,
+    epoch: number,
+    done: (found: Omit<LogBeginning, 'logStartOffset'> | string) => void,
+  ): void;
+  /** follower.fetch.last.tiered.offset.enable */
+  readonly skipsTieredRecords: boolean;
+}
+
+export type Found = OffsetAndTimestamp | number;
+
+/** As `ReplicaTier.page`, on any node. */
+export function tierPage(
+  partition: Partition,
+  offset: number,
+  maxBytes: number,
+  readsCommitted: boolean,
+): TierPage | number | null {
+  const { tier } = partition.host;
+  return tier === undefined ? missingTier(partition) : tier.page(partition, offset, maxBytes, readsCommitted);
+}
+
+/** The error code for records in the tier on a node that has none. */
+export function missingTier({ host, name }: Partition): number {
+  host.clientLog.error({ partition: name }, 'records lie in the tier, but remote.log.storage.system.enable is false');
+  return errorCode.KAFKA_STORAGE_ERROR;
+}
+
+/** What one reader gets of a page. */
+export interface PagePart {
+  /** Whole batches; empty if not even the first one fits. */
+  readonly bytes: Uint8Array;
+  readonly nextOffset: number;
+  /** 0 if no batch is left in the page. */
+  readonly firstBatchBytes: number;
+  readonly aborted: readonly AbortedTransaction[];
+}
+
+/** The batches from the one with `offset` on that fit into `maxBytes`. */
+export function partOf(page: TierPage, offset: number, maxBytes: number, minOneBatch: boolean): PagePart {
+  const { bytes } = page;
+  let start = 0;
+  while (start < bytes.length && storedLastOffset(bytes, start) < offset) start += batchSizeBytes(bytes, start);
+  let [end, nextOffset] = [start, offset];
+  while (end < bytes.length) {
+    const next = end + batchSizeBytes(bytes, end);
+    if (next - start > maxBytes && !(minOneBatch && end === start)) break;
+    nextOffset = storedLastOffset(bytes, end) + 1;
+    end = next;
+  }
+  if (end === bytes.length) nextOffset = page.upTo;
+  const aborted = page.aborted?.filter((one) => one.lastOffset >= offset && one.firstOffset < nextOffset) ?? [];
+  const firstBatchBytes = start < bytes.length ? batchSizeBytes(bytes, start) : 0;
+  return { bytes: bytes.subarray(start, end), nextOffset, firstBatchBytes, aborted };
+}
+
+/** Copies a part as consumers get it, without records that once waited, and returns its length. */
+export function copyVisible(page: TierPage, part: PagePart, offset: number, target: Uint8Array, checksum: Checksum) {
+  target.set(part.bytes);
+  return page.hasDelayMarks && target.length > 0 ? hideWaiting(target, offset, checksum) : target.length;
+}

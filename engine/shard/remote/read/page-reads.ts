@@ -1,0 +1,277 @@
+import type { Clock, Timer } from '../../../base/clock.ts';
+import { Fifo } from '../../../base/fifo.ts';
+import { errorCode } from '../../../protocol/errors.ts';
+import type { Link } from '../../../remote/link.ts';
+import { BoundedCache, type Cached } from '../../../remote/read/bounded-cache.ts';
+import { type AskingLog, pageService, type ReadPage, type Refusal } from '../../../remote/read/questions.ts';
+import type { Partition } from '../../../replica/partition.ts';
+import type { TierPage } from '../../../replica/tier.ts';
+
+const mib = 1024 * 1024;
+/** What a shard keeps and reads at a time. Further reads wait for room. */
+const mostKeptBytes = 64 * mib;
+const pageBytes = { least: mib / 4, most: 8 * mib } as const;
+/** For each partition. Further readers wait until a read ends. */
+const mostReads = 16;
+const mostPages = 48;
+/** A reader that goes on where it stopped finds this many pages ready, and the remote thread reads on beyond them. */
+const pagesAhead = 2;
+const mostAheadBytes = 16 * mib;
+/** Before a read is tried again. */
+const pauseMs = { failed: 500, refused: 100 } as const;
+/** A failure is answered only for a moment. Otherwise its clients would ask again and again without any wait. */
+const tellingMs = 20;
+
+interface Page extends TierPage, Cached {
+  readonly maxBytes: number;
+  /** How much was read without a jump before this page. */
+  readonly runBytes: number;
+}
+
+interface Read {
+  readonly partition: Partition;
+  readonly of: PartitionPages;
+  readonly offset: number;
+  readonly maxBytes: number;
+  readonly readsCommitted: boolean;
+  readonly runBytes: number;
+  /** How many more pages are to be read ahead after this one. */
+  readonly depth: number;
+  /** A reader has asked for it since it was last tried. */
+  isWanted: boolean;
+  failure: { readonly code: number; toldAtMs?: number } | null;
+  /** Reports a failure if the read takes too long. */
+  deadline: Timer | undefined;
+}
+
+interface PartitionPages {
+  readonly pages: Set<Page>;
+  readonly reads: Set<Read>;
+}
+
+/**
+ * The pages of the tier that a shard has or is reading. No request waits for a read: it is answered when its own wait is
+ * over, the read goes on, and the next request finds the page.
+ */
+export class PageReads {
+  private readonly link: Link;
+  private readonly clock: Clock;
+  private readonly patienceMs: () => number;
+  private readonly cache: BoundedCache;
+  private readonly byPartition = new WeakMap<Partition, PartitionPages>();
+  private readonly queue = new Fifo<Read>();
+  private roomTimer: Timer | undefined;
+
+  /** `patienceMs`: how long a read may take until readers get an error. */
+  constructor(link: Link, clock: Clock, patienceMs: () => number) {
+    this.link = link;
+    this.clock = clock;
+    this.patienceMs = patienceMs;
+    this.cache = new BoundedCache(clock, { mostBytes: () => mostKeptBytes, promisedMs: 2000, keptMs: () => 30_000 });
+  }
+
+  page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null {
+    const of = this.byPartition.get(partition) ?? { pages: new Set(), reads: new Set() };
+    this.byPartition.set(partition, of);
+    const page = pageWith(of, offset, readsCommitted);
+    if (page !== undefined) return page;
+    const sizeBytes = Math.min(Math.max(maxBytes, pageBytes.least), pageBytes.most);
+    const read = readOf(of, offset, readsCommitted) ?? this.begin(partition, of, offset, sizeBytes, readsCommitted, 0);
+    if (read === undefined) return null;
+    read.isWanted = true;
+    if (read.failure === null) return null;
+    const nowMs = this.clock.monotonicMs();
+    read.failure.toldAtMs ??= nowMs;
+    return nowMs - read.failure.toldAtMs <= tellingMs ? read.failure.code : null;
+  }
+
+  served(partition: Partition, served: TierPage, nextOffset: number): void {
+    const page = served as Page;
+    if (nextOffset >= page.upTo) this.cache.use(page);
+    this.sendQueued();
+    if (page.runBytes > 0) this.readAhead(partition, page, pagesAhead);
+  }
+
+  forget(partition: Partition): void {
+    for (const page of this.byPartition.get(partition)?.pages ?? []) this.cache.drop(page);
+    this.byPartition.delete(partition);
+  }
+
+  private readAhead(partition: Partition, last: Page, depth: number): void {
+    const of = this.byPartition.get(partition);
+    const readsCommitted = last.aborted !== null;
+    const { upTo, maxBytes } = last;
+    const end = Math.min(partition.log.localLogStartOffset, boundOf(partition, readsCommitted));
+    if (of === undefined || depth === 0 || upTo >= end || this.queue.length > 0) return;
+    const next = pageWith(of, upTo, readsCommitted);
+    if (next !== undefined) this.readAhead(partition, next, depth - 1);
+    else if (readOf(of, upTo, readsCommitted) === undefined) {
+      this.begin(partition, of, upTo, maxBytes, readsCommitted, depth - 1);
+    }
+  }
+
+  private begin(
+    partition: Partition,
+    of: PartitionPages,
+    offset: number,
+    maxBytes: number,
+    readsCommitted: boolean,
+    depth: number,
+  ): Read | undefined {
+    if (of.reads.size >= mostReads) return undefined;
+    const before = of.pages.values().find(({ upTo }) => upTo === offset);
+    const runBytes = before === undefined ? 0 : before.runBytes + before.bytes.length;
+    const terms = { partition, of, offset, maxBytes, readsCommitted, runBytes, depth };
+    const read: Read = { ...terms, isWanted: false, failure: null, deadline: undefined };
+    of.reads.add(read);
+    this.enqueue(read);
+    return read;
+  }
+
+  private enqueue(read: Read): void {
+    read.deadline ??= this.clock.schedule(this.patienceMs(), () => this.overdue(read));
+    this.queue.push(read);
+    this.sendQueued();
+  }
+
+  /** The read goes on, but its readers learn that something is wrong. */
+  private overdue(read: Read): void {
+    read.deadline = this.clock.schedule(this.patienceMs(), () => this.overdue(read));
+    this.tell(read, errorCode.KAFKA_STORAGE_ERROR);
+  }
+
+  private sendQueued(): void {
+    while (this.queue.length > 0 && this.cache.reserve(this.queue.first!.maxBytes)) this.send(this.queue.shift()!);
+    if (this.queue.length === 0) return;
+    // Pages that nobody takes lose their protection with time.
+    this.roomTimer ??= this.clock.schedule(pauseMs.refused, () => {
+      this.roomTimer = undefined;
+      this.sendQueued();
+    });
+  }
+
+  private send(read: Read): void {
+    const { partition, offset, maxBytes, readsCommitted } = read;
+    let hasReturned = false;
+    const ended = (answer: ReadPage | Refusal): void => {
+      // An answer that comes at once must not wake the watches within the call that began the read.
+      if (!hasReturned) this.clock.schedule(0, () => ended(answer));
+      else {
+        this.cache.release(maxBytes);
+        if (!this.isCurrent(read)) this.end(read);
+        else if ('refusal' in answer) this.refused(read, answer.refusal);
+        else this.addAborted(read, answer);
+        this.sendQueued();
+      }
+    };
+    if (this.isCurrent(read)) {
+      const bound = boundOf(partition, readsCommitted);
+      const aheadBytes = Math.min(2 * read.runBytes, mostAheadBytes);
+      const question = { log: askingLog(partition), offset, bound, maxBytes, aheadBytes, readsCommitted };
+      // The remote thread is starting, or starting again.
+      this.link.ask(pageService, question, (_error, answer) => ended(answer ?? { refusal: 'loading' }));
+    } else ended({ refusal: 'absent' });
+    hasReturned = true;
+  }
+
+  private isCurrent({ partition, of }: Read): boolean {
+    return partition.isOnline && this.byPartition.get(partition) === of;
+  }
+
+  /** Markers that abort records of the page may lie in the local log. */
+  private addAborted(read: Read, page: ReadPage): void {
+    const { log } = read.partition;
+    if (page.upTo <= read.offset) this.refused(read, 'busy');
+    else if (page.markersFrom < 0) this.land(read, page);
+    else {
+      log.abortedTransactions(page.markersFrom, page.upTo, (error, local) => {
+        if (!this.isCurrent(read)) this.end(read);
+        // Local retention has deleted markers meanwhile, which the next try finds in the tier.
+        else if (log.localLogStartOffset > page.markersFrom || log !== read.partition.log) this.refused(read, 'busy');
+        else if (error !== null) this.failed(read, read.partition.readFailed(error));
+        else this.land(read, { ...page, aborted: [...page.aborted, ...local] });
+      });
+    }
+  }
+
+  private land(read: Read, { bytes, upTo, hasDelayMarks, aborted }: ReadPage): void {
+    const { partition, of, maxBytes, runBytes } = read;
+    const page: Page = {
+      ...{ from: read.offset, upTo, bytes, hasDelayMarks, aborted: read.readsCommitted ? aborted : null },
+      ...{ maxBytes, runBytes, sizeBytes: bytes.buffer.byteLength + 64 * aborted.length + 1024 },
+      dropped: () => of.pages.delete(page),
+    };
+    if (of.pages.size >= mostPages) this.cache.drop(of.pages.values().next().value!);
+    of.pages.add(page);
+    this.cache.add(page);
+    of.reads.delete(read);
+    this.readAhead(partition, page, read.depth);
+    this.end(read);
+  }
+
+  private refused(read: Read, refusal: Refusal['refusal']): void {
+    if (refusal === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
+    else if (refusal === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
+    else {
+      // A quota is no failure, however long it holds the read back.
+      if (refusal === 'throttled') this.endDeadline(read);
+      this.tryAgain(read, pauseMs.refused, 0);
+    }
+  }
+
+  private failed(read: Read, code: number): void {
+    this.endDeadline(read);
+    this.tryAgain(read, pauseMs.failed, code);
+  }
+
+  /** Watches are woken, so a request that still waits shows that it wants the page. */
+  private tryAgain(read: Read, afterMs: number, code: number): void {
+    read.isWanted = false;
+    this.clock.schedule(afterMs, () => {
+      if (code !== 0) read.failure = null;
+      if (!read.isWanted) read.partition.watches.tell();
+      if (read.isWanted) this.enqueue(read);
+      else this.end(read);
+    });
+    if (code !== 0) this.tell(read, code);
+  }
+
+  private tell(read: Read, code: number): void {
+    read.failure = { code };
+    read.partition.watches.tell();
+  }
+
+  private endDeadline(read: Read): void {
+    read.deadline?.cancel();
+    read.deadline = undefined;
+  }
+
+  private end(read: Read): void {
+    this.endDeadline(read);
+    read.of.reads.delete(read);
+    read.partition.watches.tell();
+  }
+}
+
+function pageWith({ pages }: PartitionPages, offset: number, readsCommitted: boolean): Page | undefined {
+  for (const page of pages) {
+    if (page.from <= offset && offset < page.upTo && (page.aborted !== null || !readsCommitted)) return page;
+  }
+  return undefined;
+}
+
+function readOf({ reads }: PartitionPages, offset: number, readsCommitted: boolean): Read | undefined {
+  for (const read of reads) if (read.offset === offset && (read.readsCommitted || !readsCommitted)) return read;
+  return undefined;
+}
+
+/** All transactions below the last stable offset are decided, so the aborted ones of such a page never change. */
+function boundOf({ log }: Partition, readsCommitted: boolean): number {
+  return readsCommitted ? log.lastStableOffset : log.highWatermark;
+}
+
+export function askingLog({ identity, log }: Partition): AskingLog {
+  const { topic, topicId, partition } = identity;
+  const { logStartOffset, localLogStartOffset, logEndOffset } = log;
+  return { topic, topicId, partition, logStartOffset, localLogStartOffset, logEndOffset, epochs: [...log.epochs] };
+}

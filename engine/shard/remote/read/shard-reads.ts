@@ -1,0 +1,168 @@
+import type { Clock } from '../../../base/clock.ts';
+import { lookupTimestamp, noSuchOffset, type OffsetAndTimestamp } from '../../../log/offset-lookup.ts';
+import { errorCode } from '../../../protocol/errors.ts';
+import type { Link, Service } from '../../../remote/link.ts';
+import {
+  ageService,
+  beginningService,
+  highestService,
+  type Refusal,
+  timeService,
+} from '../../../remote/read/questions.ts';
+import type { Partition } from '../../../replica/partition.ts';
+import type { Found, ReplicaTier, TierPage } from '../../../replica/tier.ts';
+import { askingLog, PageReads } from './page-reads.ts';
+
+/** A read of the tier that takes less is never reported as a failure. */
+const leastPatienceMs = 10_000;
+/** Before a look-up is tried again. */
+const pauseMs = 100;
+/** A scrape does not wait long for the age of a segment. */
+const ageWaitMs = 1000;
+
+const whyNoBeginning: Readonly<Record<Refusal['refusal'], string>> = {
+  absent: '__remote_log_metadata has no segment with the offset before the local start of the leader',
+  loading: '__remote_log_metadata is not read yet',
+  busy: 'too many reads of the tier wait',
+  throttled: 'the fetch quota of the tier is used up',
+  failed: 'the tier cannot be read',
+};
+
+export interface ReadSettings {
+  number(name: string): number;
+  boolean(name: string): boolean;
+}
+
+/** One look-up of ListOffsets. */
+interface LookUp {
+  readonly partition: Partition;
+  readonly timestampMs: number;
+  isOver: boolean;
+  end(found: Found): void;
+}
+
+/** The tier as the partitions of one shard read it: through the remote thread. */
+export class ShardReads implements ReplicaTier {
+  private readonly link: Link;
+  private readonly clock: Clock;
+  private readonly settings: () => ReadSettings;
+  private readonly pages: PageReads;
+
+  constructor(link: Link, clock: Clock, settings: () => ReadSettings) {
+    this.link = link;
+    this.clock = clock;
+    this.settings = settings;
+    const patienceMs = (): number => Math.max(settings().number('remote.fetch.max.wait.ms'), leastPatienceMs);
+    this.pages = new PageReads(link, clock, patienceMs);
+  }
+
+  get skipsTieredRecords(): boolean {
+    return this.settings().boolean('follower.fetch.last.tiered.offset.enable');
+  }
+
+  page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null {
+    return this.pages.page(partition, offset, maxBytes, readsCommitted);
+  }
+
+  served(partition: Partition, page: TierPage, nextOffset: number): void {
+    this.pages.served(partition, page, nextOffset);
+  }
+
+  forget(partition: Partition): void {
+    this.pages.forget(partition);
+  }
+
+  timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void {
+    const end = this.within<number>(ageWaitMs, -1, done);
+    this.link.ask(ageService, { log: askingLog(partition), offset }, (_error, answer) =>
+      end(answer !== undefined && 'timestampMs' in answer ? answer.timestampMs : -1),
+    );
+  }
+
+  beginning(...[{ identity }, offset, epoch, done]: Parameters<ReplicaTier['beginning']>): void {
+    const { topic, topicId, partition } = identity;
+    this.link.ask(beginningService, { topic, topicId, partition, offset, epoch }, (error, answer) => {
+      if (answer === undefined) done(error!.message);
+      else done('refusal' in answer ? whyNoBeginning[answer.refusal] : answer);
+    });
+  }
+
+  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: Found) => void): void {
+    const limitMs = timeoutMs > 0 ? timeoutMs : this.settings().number('remote.list.offsets.request.timeout.ms');
+    const end = this.within<Found>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
+      lookUp.isOver = true;
+      done(found);
+    });
+    const lookUp: LookUp = { partition, timestampMs, isOver: false, end };
+    this.tryLookUp(lookUp);
+  }
+
+  /** Returns a function whose first call is passed on; `late` is passed on if there is none in time. */
+  private within<T>(limitMs: number, late: T, done: (value: T) => void): (value: T) => void {
+    let isOver = false;
+    const end = (value: T): void => {
+      if (isOver) return;
+      isOver = true;
+      if (!isLate) timer.cancel();
+      done(value);
+    };
+    let isLate = false;
+    const timer = this.clock.schedule(limitMs, () => {
+      isLate = true;
+      end(late);
+    });
+    return end;
+  }
+
+  private tryLookUp(lookUp: LookUp): void {
+    const { partition, timestampMs } = lookUp;
+    if (lookUp.isOver) return;
+    const refused = partition.readError(-1, false);
+    if (refused !== 0) lookUp.end(refused);
+    else if (timestampMs === lookupTimestamp.latestTiered || timestampMs === lookupTimestamp.earliestPendingUpload) {
+      this.ask(lookUp, highestService, askingLog(partition), ({ offset }) => lookUp.end(tierEnd(lookUp, offset)));
+    } else this.lookUpTime(lookUp);
+  }
+
+  /** The local log is searched first: whatever local retention deletes meanwhile is then found in the tier. */
+  private lookUpTime(lookUp: LookUp): void {
+    const { partition, timestampMs } = lookUp;
+    const { log } = partition;
+    log.lookUpOffset(timestampMs, (error, local) => {
+      if (error !== null) {
+        if (partition.hasLeft(log, error)) this.tryLookUp(lookUp);
+        else lookUp.end(partition.readFailed(error));
+        return;
+      }
+      const isGreatest = timestampMs === lookupTimestamp.maxTimestamp;
+      const question = {
+        log: askingLog(partition),
+        timestampMs: isGreatest ? Math.max(local.timestampMs, 0) : timestampMs,
+        isGreatest,
+      };
+      this.ask(lookUp, timeService, question, (tiered) => lookUp.end(tiered.offset >= 0 ? tiered : local));
+    });
+  }
+
+  private ask<Question, Answer extends object>(
+    lookUp: LookUp,
+    service: Service<Question, Answer | Refusal>,
+    question: Question,
+    answered: (answer: Answer) => void,
+  ): void {
+    this.link.ask(service, question, (_error, answer) => {
+      if (lookUp.isOver) return;
+      if (answer !== undefined && !('refusal' in answer)) answered(answer);
+      else if (answer?.refusal === 'failed') lookUp.end(errorCode.KAFKA_STORAGE_ERROR);
+      else this.clock.schedule(pauseMs, () => this.tryLookUp(lookUp));
+    });
+  }
+}
+
+/** The last offset in the tier, or the first one that is not there yet (KIP-1005, KIP-1023). */
+function tierEnd({ partition: { log }, timestampMs }: LookUp, highestOffset: number): OffsetAndTimestamp {
+  const isLast = timestampMs === lookupTimestamp.latestTiered;
+  if (highestOffset < 0 && (isLast || log.logStartOffset < log.localLogStartOffset)) return noSuchOffset;
+  const offset = isLast ? highestOffset : Math.max(highestOffset + 1, log.logStartOffset);
+  return { offset, timestampMs: -1, leaderEpoch: log.epochForOffset(offset) };
+}

@@ -6,7 +6,10 @@ import { isPortable } from '../native-bindings/portable.ts';
 
 /** The broker with its bindings. Loaded while the threads of the shards boot. */
 export function run(
-  begun: Pick<MainOptions, 'settings' | 'signals' | 'threads' | 'shardEntry' | 'metricsEntry' | 'gatewayEntry'>,
+  begun: Pick<
+    MainOptions,
+    'settings' | 'signals' | 'threads' | 'shardEntry' | 'metricsEntry' | 'gatewayEntry' | 'remoteEntry'
+  >,
 ): Promise<void> {
   return main({
     ...begun,

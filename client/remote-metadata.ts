@@ -1,4 +1,5 @@
 /** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { Catalogue } from '../engine/remote/catalogue.ts';
 import {
@@ -11,6 +12,8 @@ import {
 } from '../engine/remote/metadata-records.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
+
+const creationWaitMs = 60_000;
 
 /** The number of the topic's partitions; 0 if the cluster does not have it. */
 export async function remoteMetadataPartitions(client: Client): Promise<number> {
@@ -42,9 +45,14 @@ export async function readCatalogue(client: Client): Promise<Catalogue> {
   return catalogue;
 }
 
-/** Resolves when all in-sync replicas have the events. Those of one partition keep their order. */
+/**
+ * Resolves when all in-sync replicas have the events. Those of one partition keep their order. Brokers create the topic
+ * when the first tiered topic exists, so this waits a while for it.
+ */
 export async function writeRemoteEvents(client: Client, events: readonly RemoteEvent[]): Promise<void> {
-  const count = await remoteMetadataPartitions(client);
+  const endMs = performance.now() + creationWaitMs;
+  let count = await remoteMetadataPartitions(client);
+  for (; count === 0 && performance.now() < endMs; count = await remoteMetadataPartitions(client)) await sleep(100);
   if (count === 0) throw new KafkaError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${topic}`);
   await using producer = client.producer();
   await Promise.all(

@@ -24,7 +24,13 @@ const entries = [
 ];
 
 /** No start of a node waits for these, so they share their code: each would hold the client and the registry again. */
-const sharingEntries = ['cli/commands.ts', 'workers/gateway.ts', 'gateway/work-on-schemas.ts', payloadJob];
+const sharingEntries = [
+  'cli/commands.ts',
+  'workers/gateway.ts',
+  'workers/remote.ts',
+  'gateway/work-on-schemas.ts',
+  payloadJob,
+];
 
 /** Packages that are bundled ask for Node's modules in this way. */
 const requireOfPackages = `import { createRequire as makeRequire } from 'node:module';

@@ -76,6 +76,7 @@ async function start(order: StartOrder): Promise<void> {
     shardEntry: threadModuleUrl('./shard.ts', import.meta.url),
     metricsEntry: threadModuleUrl('./metrics.ts', import.meta.url),
     gatewayEntry: threadModuleUrl('./gateway.ts', import.meta.url),
+    remoteEntry: threadModuleUrl('./remote.ts', import.meta.url),
     checksum,
     compression,
     codec: controlCodec(),

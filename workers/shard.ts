@@ -26,6 +26,7 @@ import { fetchToken } from '../engine/io/oauth-token.ts';
 import { SystemRandom } from '../engine/io/random.ts';
 import { decodeTopicConfig } from '../engine/metadata/topic-config-bytes.ts';
 import { Shard } from '../engine/shard/shard.ts';
+import type { ShardEnvironment } from '../engine/shard/shard-start.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../engine/shard/shard-task.ts';
 import { ClientLog } from '../engine/threads/client-log.ts';
 import { checksum } from '../native-bindings/checksum.ts';
@@ -45,8 +46,10 @@ export default function runShard(task: ShardTask): Promise<void> {
 }
 
 /** The same with disks that `over` makes from the real ones, for tests with faults. */
-export function runShardOver(task: ShardTask, over: (disk: Disk) => Disk): Promise<void> {
-  return new Promise((resolve, reject) => new ShardThread(task, over, resolve, reject));
+export async function runShardOver(task: ShardTask, over: (disk: Disk) => Disk): Promise<void> {
+  const isTiering = /^\s*true\s*$/i.test(task.start.properties.get('remote.log.storage.system.enable') ?? '');
+  using tiering = isTiering ? (await import('./shard-tiering.ts')).shardTiering(task) : undefined;
+  await new Promise<void>((resolve, reject) => new ShardThread(task, over, tiering?.tier, resolve, reject));
 }
 
 function loopTimes(): { busyMs: number; idleMs: number } {
@@ -73,7 +76,13 @@ class ShardThread {
   /** False: messages of this Node cannot carry sockets. */
   private canPass = true;
 
-  constructor(task: ShardTask, over: (disk: Disk) => Disk, resolve: () => void, reject: (error: unknown) => void) {
+  constructor(
+    task: ShardTask,
+    over: (disk: Disk) => Disk,
+    tier: ShardEnvironment['tier'],
+    resolve: () => void,
+    reject: (error: unknown) => void,
+  ) {
     this.task = task;
     this.over = over;
     this.resolve = resolve;
@@ -85,7 +94,7 @@ class ShardThread {
     );
     const states = new Map(task.directories.map(({ path, state }) => [path, state]));
     this.jobs = new BackgroundPool(this.clientLog, states, task.logLevel);
-    this.shard = this.createShard();
+    this.shard = this.createShard(tier);
     this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () =>
       this.shard.watch.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report })),
     );
@@ -96,7 +105,7 @@ class ShardThread {
     collectWhenIdle();
   }
 
-  private createShard(): Shard {
+  private createShard(tier: ShardEnvironment['tier']): Shard {
     const { task, logger, clientLog } = this;
     const clock = systemClock;
     const descriptors = new DescriptorCache(task.descriptorBudget);
@@ -151,6 +160,7 @@ class ShardThread {
       askForCheckpoints: (which) => this.report({ kind: 'checkpoint', which }),
       logLost: (row) => this.report({ kind: 'logLost', row }),
       clientPushed: (push) => this.toMetrics.postMessage({ kind: 'push', push }),
+      ...(tier && { tier }),
       volumeSpace,
       digests,
       tokenChecker: (settings) => tokenChecker(settings, logger),

@@ -29,6 +29,16 @@ export interface LogConfig {
   readonly cleanupCompact: boolean;
   /** remote.storage.enable: the log may begin before its first segment, in the tier. */
   readonly isTiered: boolean;
+  /** remote.log.copy.disable */
+  readonly isCopyDisabled: boolean;
+  /** local.retention.ms, or what its -2 stands for; -1 keeps for ever. */
+  readonly localRetentionMs: number;
+  /** local.retention.bytes, or what its -2 stands for; -1 is without limit. */
+  readonly localRetentionBytes: number;
+  /** remote.copy.lag.ms, or what its -1 stands for; -1: age does not make a segment due. */
+  readonly copyLagMs: number;
+  /** remote.copy.lag.bytes, likewise. */
+  readonly copyLagBytes: number;
   /** delete.retention.ms */
   readonly deleteRetentionMs: number;
   /** min.compaction.lag.ms */

@@ -106,7 +106,7 @@ function recordsFor(
   const layers = brokerLayers(context, resource.type === configResourceType.broker ? resource.name : '');
   const problem =
     (creating ? null : nameProblem(context, resource)) ??
-    context.configs.validate(resource.type, resource.name, values, layers) ??
+    context.configs.validate(resource.type, resource.name, values, layers, existing) ??
     (creating ? null : missingTopic(context, resource));
   if (problem !== null) return problem;
   if (clearsElr) records.push(clearElrRecord(resource.name));

@@ -31,10 +31,10 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
       const applied = applyConfigOperation(type, name, current, operation, operand);
       return 'problem' in applied ? problemError(applied.problem) : applied;
     },
-    validate(type, resourceName, values, layers) {
+    validate(type, resourceName, values, layers, before) {
       switch (type) {
         case configResourceType.topic:
-          return refusal(errorCode.INVALID_CONFIG, validateTopicConfigs(values, effective(layers).values));
+          return refusal(errorCode.INVALID_CONFIG, validateTopicConfigs(values, effective(layers).values, before));
         case configResourceType.broker: {
           const ofBroker = resourceName !== '';
           const isOwn = ofBroker && Number(resourceName) === fixed.nodeId;

@@ -16,6 +16,7 @@ export interface ConfigRules {
     resourceName: string,
     values: ReadonlyMap<string, string>,
     layers: BrokerLayers,
+    before?: ReadonlyMap<string, string>,
   ): ApiError | null;
   /** A topic's configs with their sources, sorted by name. */
   describeTopic(topic: ReadonlyMap<string, string>, layers: BrokerLayers): readonly CreatedTopicConfig[];

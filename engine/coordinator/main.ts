@@ -27,6 +27,7 @@ export interface MainOptions {
   readonly shardEntry: URL;
   readonly metricsEntry: URL;
   readonly gatewayEntry?: URL;
+  readonly remoteEntry?: URL;
   readonly checksum: Checksum;
   readonly compression: Compression;
   /** Native code that could not be loaded and is replaced by JavaScript, a line each. */
@@ -62,7 +63,7 @@ export async function main(options: MainOptions): Promise<void> {
       'any client that reaches the metrics listener may read the metrics, including names of topics',
     );
   }
-  const { threads, shardEntry, metricsEntry, gatewayEntry, checksum, compression, loadCodec } = options;
+  const { threads, shardEntry, metricsEntry, gatewayEntry, remoteEntry, checksum, compression, loadCodec } = options;
   const codec = await loadCodec();
   const node = new Node({
     properties,
@@ -75,6 +76,7 @@ export async function main(options: MainOptions): Promise<void> {
     shardEntry,
     metricsEntry,
     ...(gatewayEntry && { gatewayEntry }),
+    ...(remoteEntry && { remoteEntry }),
     checksum,
     compression,
     codec,

@@ -27,6 +27,8 @@ export interface NodeOptions {
   readonly metricsEntry?: URL;
   /** The module of the thread that serves HTTP beside the broker. Without it there is no such thread. */
   readonly gatewayEntry?: URL;
+  /** The module of the thread for tiered storage; needed if that is on. */
+  readonly remoteEntry?: URL;
   readonly checksum: Checksum;
   readonly compression: Compression;
   readonly codec: ControlCodec;

@@ -22,6 +22,7 @@ import { claimNewDirectories } from './new-directories.ts';
 import { NodeObserver } from './node-observer.ts';
 import type { NodeOptions } from './node-options.ts';
 import { registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import type { RemoteThread } from './remote-thread.ts';
 import { ShardFailures } from './shard-failures.ts';
 import { bootThreads, type ShardRunner } from './shard-pool.ts';
 import { TlsStores } from './tls-stores.ts';
@@ -44,6 +45,7 @@ export class Node {
   private directories: readonly NodeDirectory[] = [];
   private locks: readonly DirectoryLock[] = [];
   private readonly gateway: HttpThread | undefined;
+  private remote: RemoteThread | undefined;
 
   constructor(options: NodeOptions) {
     this.options = options;
@@ -120,6 +122,7 @@ export class Node {
     this.locks = opened.locks;
     const { directories } = this;
     await Promise.all(directories.map(readCleanShutdown));
+    await this.startTiering();
     const addSegments = observer.addSegments.bind(observer);
     if (threads !== undefined) {
       const common = { node: options, metadata, shards, threads, failures, tls: this.stores.materials };
@@ -136,11 +139,21 @@ export class Node {
     this.gateway?.start();
   }
 
+  /** The thread waits until the shards have found their logs. */
+  private async startTiering(): Promise<void> {
+    const { options, shards, directories } = this;
+    if (shards === 0 || !options.config.values.boolean('remote.log.storage.system.enable')) return;
+    const { RemoteThread } = await import('./remote-thread.ts');
+    const paths = directories.map(({ path }) => path);
+    this.remote = new RemoteThread(options, shards, paths);
+    await this.remote.start();
+  }
+
   /** Stops in order: closes connections, flushes and closes logs, and writes the markers of a clean shutdown. */
   async stop(): Promise<void> {
     const { broker, observer } = this;
     observer.enter(brokerState.leaving);
-    await this.gateway?.close();
+    await Promise.all([this.gateway?.close(), this.remote?.close()]);
     await broker?.leave();
     observer.enter(brokerState.shuttingDown);
     await broker?.closeLogs();

@@ -11,6 +11,8 @@ import { JaasError } from '../security/sasl/jaas.ts';
 import { nodeClients } from '../security/sasl/node-clients.ts';
 import { saslProblems } from '../security/sasl/sasl-listeners.ts';
 
+const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager';
+
 /**
  * Settings that ask for something that this release does not have, and that are unsafe to ignore: for example a
  * listener that would not be encrypted, or an authorizer that would not authorise.
@@ -24,8 +26,12 @@ export function unsupported(config: BrokerConfig): string[] {
   for (const [key, value] of config.originals) {
     if (guardProblem(key, value) !== null) found.push(lackingGuard(key, value));
   }
-  if (values.boolean('remote.log.storage.system.enable'))
-    found.push('remote.log.storage.system.enable: tiered storage is not supported in this release');
+  const manager = 'remote.log.metadata.manager.class.name';
+  const isTiering = config.isBroker && values.boolean('remote.log.storage.system.enable');
+  if (isTiering && values.text(manager) !== topicBasedManager)
+    found.push(
+      `${manager}=${values.text(manager)}: Java classes cannot be loaded; only ${topicBasedManager} is built in`,
+    );
   return found;
 }
 

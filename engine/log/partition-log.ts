@@ -19,6 +19,7 @@ import { makePartitionDirectory } from './partition-metadata.ts';
 import type { AppendOrigin, ProducerState, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { advanceLogStart, retain, retentionDueMs } from './retention.ts';
+import { SealedSegments } from './sealed-segments.ts';
 import { keepUp, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
@@ -69,6 +70,10 @@ export class PartitionLog {
 
   setHighestTieredOffset(offset: number): void {
     this.#state.highestTieredOffset = offset;
+  }
+
+  sealedSegments(): SealedSegments {
+    return new SealedSegments(this.#state, () => this.#flusher.flushSealed());
   }
 
   /** Where each leader epoch begins, from the log start on. */
@@ -308,7 +313,7 @@ export class PartitionLog {
 
   /** Deletes segments by time, by size and before the log start; their files are removed after file.delete.delay.ms. */
   applyRetention(nowMs: number, done: LogDone<number>): void {
-    retain(this.#state, nowMs, done);
+    retain(this.#state, nowMs, done, () => this.#flusher.flushSealed());
   }
 
   /** Records below this offset were compacted; for the cleaner's checkpoint. */

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
+import type { LogConfig } from '../base/log-config.ts';
 import { eachAtOnce, eachInOrder, inOrder } from './continuation.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadMaxTimestamp } from './index-loader.ts';
@@ -25,12 +26,26 @@ export function advanceLogStart(state: LogState, offset: number): boolean {
   return true;
 }
 
+/** The limits for what is on disk; -1 where there is none. */
+function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes: number } {
+  if (isCopied(config)) return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
+  return config.cleanupDelete ? config : { retentionMs: -1, retentionBytes: -1 };
+}
+
+/** The log's segments go to the tier: deleting one from disk does not move the log start. */
+function isCopied({ isTiered, isCopyDisabled }: LogConfig): boolean {
+  return isTiered && !isCopyDisabled;
+}
+
 /** Applies retention when no flush is running. Appends continue, unless they are faster than retention. */
-export function retain(state: LogState, nowMs: number, done: LogDone<number>): void {
+export function retain(state: LogState, nowMs: number, done: LogDone<number>, flushSealed: () => void): void {
   const retention: ActiveRetention = { fromOffset: state.stagedEndOffset, whenEnded: [] };
   state.retention ??= retention;
   const finish: LogDone<number> = (error, count) => {
+    // Segments are copied, and deleted from disk, only when they are durable.
+    const needsFlush = error === null && isCopied(state.config) && state.segments.at(-2)?.isFlushed === false;
     state.flushes.release();
+    if (needsFlush) flushSealed();
     if (state.retention === retention) {
       state.retention = null;
       for (const resume of retention.whenEnded) resume();
@@ -45,20 +60,30 @@ export function retain(state: LogState, nowMs: number, done: LogDone<number>): v
 
 /**
  * Deletes segments whose records are below the high watermark, and which lie before the log start or exceed
- * retention.ms or retention.bytes (if cleanup.policy contains delete). Reports how many. Runs with `flushes` held;
- * appends continue.
+ * retention.ms or retention.bytes (if cleanup.policy contains delete). In a tiered log the local limits count, and only
+ * for segments that are in the tier. Reports how many. Runs with `flushes` held; appends continue.
  */
 function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>) {
   loadOldest(state, nowMs, (error) => {
     if (error !== null) return done(error, 0);
     const count = countDeletable(state, nowMs);
     const isAll = state.segments.slice(count).every(({ stagedBytes }) => stagedBytes === 0);
-    if (count === 0 || !isAll) return deleteFirst(state, nowMs, done);
+    const needsRoll = (count > 0 && isAll) || isActiveOverdue(state, nowMs);
+    if (!needsRoll) return deleteFirst(state, nowMs, done);
     return beginAnew(state, nowMs, (beginError) => {
       if (beginError !== null) done(beginError, 0);
       else deleteFirst(state, nowMs, done);
     });
   });
+}
+
+/** Only sealed segments are copied, so the active one is sealed when local retention would delete it. */
+function isActiveOverdue(state: LogState, nowMs: number): boolean {
+  const { segments, config, activeSegment: active } = state;
+  if (!isCopied(config) || active === null || isInUse(state, active)) return false;
+  if (state.highWatermark < state.logEndOffset || countDeletable(state, nowMs) < segments.length - 1) return false;
+  const { localRetentionMs, localRetentionBytes } = config;
+  return localRetentionBytes === 0 || (localRetentionMs >= 0 && nowMs - largestTimestampMs(active) > localRetentionMs);
 }
 
 function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
@@ -68,7 +93,7 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   const doomed = state.segments.splice(0, count);
   // All are marked first, so that no look-up uses a position in a segment that is about to be renamed.
   for (const segment of doomed) segment.isGone = true;
-  advanceLogStart(state, state.segments[0].baseOffset);
+  if (!isCopied(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   return deleteSegments(state, doomed, (error) => done(error, count));
 }
 
@@ -98,8 +123,8 @@ function beginAnew(state: LogState, nowMs: number, done: Finished) {
 
 /** Retention by time loads timestamps from the oldest segment on, until one is young enough. */
 function loadOldest(state: LogState, nowMs: number, done: Finished) {
-  const { retentionMs, cleanupDelete } = state.config;
-  if (!cleanupDelete || retentionMs < 0) return done(null);
+  const { retentionMs } = diskLimits(state);
+  if (retentionMs < 0) return done(null);
   let isYoung = false;
   return eachInOrder(
     [...state.segments],
@@ -136,16 +161,17 @@ export function loadLargestTimestamp(state: LogState, segment: Segment, done: Fi
 
 /** When the oldest segment is old enough, as far as its timestamps are known (they are after retention has run). */
 export function retentionDueMs(state: LogState): number {
-  const { retentionMs, cleanupDelete } = state.config;
+  const { retentionMs } = diskLimits(state);
   const oldest = state.segments[0];
-  if (!cleanupDelete || retentionMs < 0 || oldest === undefined) return Number.MAX_SAFE_INTEGER;
+  if (retentionMs < 0 || oldest === undefined) return Number.MAX_SAFE_INTEGER;
   return Math.min(Number.MAX_SAFE_INTEGER, largestTimestampMs(oldest) + retentionMs);
 }
 
 function countDeletable(state: LogState, nowMs: number): number {
-  const { retentionMs, retentionBytes, cleanupDelete } = state.config;
+  const { retentionMs, retentionBytes } = diskLimits(state);
+  const waitsForTier = isCopied(state.config);
   let surplusBytes = Number.NEGATIVE_INFINITY;
-  if (cleanupDelete && retentionBytes >= 0) {
+  if (retentionBytes >= 0) {
     surplusBytes = -retentionBytes;
     for (const segment of state.segments) surplusBytes += segment.sizeBytes;
   }
@@ -155,10 +181,13 @@ function countDeletable(state: LogState, nowMs: number): number {
     const endOffset = next?.baseOffset ?? state.logEndOffset;
     if (endOffset > state.highWatermark || isInUse(state, segment)) break;
     if (endOffset > Math.max(state.keptOffset, state.logStartOffset)) break;
-    const isExpired = cleanupDelete && retentionMs >= 0 && nowMs - largestTimestampMs(segment) > retentionMs;
+    const isExpired = retentionMs >= 0 && nowMs - largestTimestampMs(segment) > retentionMs;
     const isSurplus = surplusBytes - segment.sizeBytes >= 0;
     const isBefore = next !== undefined && endOffset <= state.logStartOffset;
     if (!isExpired && !isSurplus && !isBefore) break;
+    // With the segment, the epochs and the producer snapshot that the next one begins with are durable.
+    const isSafe = endOffset - 1 <= state.highestTieredOffset && segment.isFlushed;
+    if (waitsForTier && !isSafe && endOffset > state.logStartOffset) break;
     surplusBytes -= segment.sizeBytes;
     count++;
   }

@@ -12,7 +12,7 @@ export class Catalogue {
     return this.byKey.get(partitionKey(partition));
   }
 
-  partitions(): IterableIterator<PartitionCatalogue> {
+  partitions(): MapIterator<PartitionCatalogue> {
     return this.byKey.values();
   }
 

@@ -29,6 +29,7 @@ export class Link {
   private readonly services = new Map<string, (question: never, reply: LinkReply<unknown>) => void>();
   private readonly pending = new Map<string, LinkReply<never>>();
   private askedCount = 0;
+  private isOpen = false;
   private isUp = false;
 
   /** `life`: differs for each start of this end, so that an answer to an earlier one is not taken for its own. */
@@ -43,6 +44,7 @@ export class Link {
 
   /** Tells the other end that this one has started. To be called once, when all services are there. */
   open(): void {
+    this.isOpen = true;
     this.send({ kind: 'hello' });
   }
 
@@ -78,6 +80,8 @@ export class Link {
   }
 
   receive(message: LinkMessage): void {
+    // The other end fails such a question when it hears that this one has started.
+    if (!this.isOpen) return;
     if (message.kind === 'ask') {
       this.answer(message.id, message.service, message.question);
     } else if (message.kind === 'answer') {
@@ -92,8 +96,13 @@ export class Link {
     }
   }
 
-  /** Fails all questions under way, and later ones until the other end starts again. */
-  fail(reason: string): void {
+  /** Fails all questions under way and all later ones, and answers no more. */
+  close(): void {
+    this.isOpen = false;
+    this.fail('the broker is stopping');
+  }
+
+  private fail(reason: string): void {
     this.isUp = false;
     const lost = [...this.pending.values()];
     this.pending.clear();

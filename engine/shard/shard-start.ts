@@ -25,6 +25,7 @@ import type { ReplicationRates } from '../threads/shared-rate.ts';
 import type { ThreadMemory } from '../threads/thread-memory.ts';
 import type { AskVolumeSpace } from './partitions/log-directory-views.ts';
 import type { Connect } from './partitions/replica-fetchers.ts';
+import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
 
 /** What a shard is given at its start, as plain data and shared memory. */
@@ -100,6 +101,8 @@ export interface ShardEnvironment {
   readonly logLost?: (row: PartitionRow) => void;
   /** Passes the metrics of a client to the thread that serves metrics. */
   readonly clientPushed?: (push: ClientPush) => void;
+  /** Makes the shard's side of tiered storage; absent if that is off. */
+  readonly tier?: (parts: ShardTierParts) => ShardTier;
   readonly digests: Digests;
   /** Makes the checker of OAuth tokens for a listener. */
   readonly tokenChecker: (settings: OauthSettings) => TokenChecker;

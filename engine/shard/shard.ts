@@ -39,6 +39,7 @@ import { PartitionUpkeep } from './partitions/partition-upkeep.ts';
 import { Questions } from './partitions/questions.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
+import type { ShardTier } from './remote/shard-tier.ts';
 import { shardReplicas } from './replica-wiring.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
 import { ShardAccess } from './shard-access.ts';
@@ -92,6 +93,7 @@ export class Shard {
   readonly watch: ShardWatch;
   readonly questions: Questions;
   readonly shares: ShardShares;
+  readonly tier: ShardTier | undefined;
   private readonly forwarder: Forwarder;
   private readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly resourceConfigs = new ResourceConfigTable();
@@ -129,6 +131,8 @@ export class Shard {
     const { clock, logger, defer, stepsPerSlice } = environment;
     this.slices = new Slices({ clock, defer, mostSteps: stepsPerSlice });
     this.upkeep = new PartitionUpkeep(this.replicas, this.config, clock, logger, start.shards, this.slices);
+    const { replicas, config, slices } = this;
+    this.tier = environment.tier?.({ replicas, config, slices, clock, logger, cluster: () => this.cluster });
     this.cleaner = this.createCleaner();
     this.groupTopics = new ShardTopics(this.metadata, () => this.cluster);
     this.groups = this.createGroups();
@@ -249,6 +253,7 @@ export class Shard {
   recover(directoryIds: readonly (DirectoryId | undefined)[] = []): void {
     this.slices.run(this.replicas.start(directoryIds), () => {
       this.slices.run(this.upkeep.recover());
+      this.tier?.start();
       this.groups.logsFound();
       this.transactions.machines.logsFound();
       this.shareState.machines.logsFound();
@@ -261,6 +266,7 @@ export class Shard {
    */
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
     this.connections.closeAll();
+    this.tier?.close();
     this.groups.close();
     this.transactions.close();
     this.shares.close();
@@ -454,6 +460,7 @@ export class Shard {
   /** Applies the changes of a published image, after those of earlier ones. `applied` may be called at once. */
   apply(delta: ShardDelta, applied: () => void = () => {}): void {
     this.deltas.apply(delta, () => {
+      this.tier?.applied(delta);
       this.turn.request();
       applied();
     });

@@ -92,7 +92,7 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     flushMs: number('flush.ms'),
     cleanupDelete: cleanup.includes('delete'),
     cleanupCompact: cleanup.includes('compact'),
-    isTiered: values.boolean('remote.storage.enable'),
+    ...tierRules(values),
     producerIdExpirationMs: broker.number('producer.id.expiration.ms'),
     maxMessageBytes: number('max.message.bytes'),
     maxDecompressedMessageBytes: number('max.decompressed.message.bytes'),
@@ -115,6 +115,23 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     valueSchemaValidation: values.boolean('confluent.value.schema.validation'),
     payloadValidation: values.boolean('millrace.schema.payload.validation'),
     delays: delayRules(values),
+  };
+}
+
+function tierRules(values: ConfigValues) {
+  const limit = (name: string, standIn: number, otherwise: number): number => {
+    const value = values.number(name) === standIn ? otherwise : values.number(name);
+    return value === Number.POSITIVE_INFINITY ? -1 : value;
+  };
+  const localRetentionMs = limit('local.retention.ms', -2, values.number('retention.ms'));
+  const localRetentionBytes = limit('local.retention.bytes', -2, values.number('retention.bytes'));
+  return {
+    isTiered: values.boolean('remote.storage.enable'),
+    isCopyDisabled: values.boolean('remote.log.copy.disable'),
+    localRetentionMs,
+    localRetentionBytes,
+    copyLagMs: limit('remote.copy.lag.ms', -1, localRetentionMs),
+    copyLagBytes: limit('remote.copy.lag.bytes', -1, localRetentionBytes),
   };
 }
 

@@ -7,6 +7,7 @@ import { type ConfigProblem, validateClientMetricsConfigs, validateGroupConfigs 
 import { guardProblem } from './guard-classes.ts';
 import { type DynamicBrokerConfigs, type EffectiveBrokerConfig, resolveBroker, valueError } from './resolve.ts';
 import { brokerSynonyms, listenerOverride } from './synonyms.ts';
+import { tierProblem } from './tier-checks.ts';
 import { topicValues } from './topic-config.ts';
 import { ConfigError, type ConfigKey, valueToString } from './types.ts';
 import type { ConfigValues } from './values.ts';
@@ -14,7 +15,11 @@ import type { ConfigValues } from './values.ts';
 export { type ConfigProblem, validateClientMetricsConfigs, validateGroupConfigs };
 
 /** What is wrong with a topic's own configuration (all of it, as it would be), or null. INVALID_CONFIG. */
-export function validateTopicConfigs(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
+export function validateTopicConfigs(
+  overrides: ReadonlyMap<string, string>,
+  broker: ConfigValues,
+  before: ReadonlyMap<string, string> = new Map(),
+): string | null {
   for (const name of overrides.keys()) {
     if (!topicKeys.has(name)) return `Unknown topic config name: ${name}`;
   }
@@ -29,10 +34,7 @@ export function validateTopicConfigs(overrides: ReadonlyMap<string, string>, bro
   if (min > max) {
     return `conflict topic config setting min.compaction.lag.ms (${min}) > max.compaction.lag.ms (${max})`;
   }
-  if (values.boolean('remote.storage.enable') && !broker.boolean('remote.log.storage.system.enable')) {
-    return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
-  }
-  return null;
+  return tierProblem(values, () => topicValues(before, broker), broker);
 }
 
 /** Keys whose new value must be between half and double of the old one. */

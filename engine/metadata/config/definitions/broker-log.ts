@@ -27,14 +27,14 @@ log.flush.scheduler.interval.ms | LONG | 9223372036854775807 | | high | read-onl
 log.flush.start.offset.checkpoint.interval.ms | INT | 60000 | [0,...] | high | read-only | How often the start offsets of the logs are written down.
 log.index.interval.bytes | INT | 4096 | [0,...] | medium | cluster-wide | An entry is added to a segment's offset index for about every so many bytes of log. Denser finds a position faster and makes the index larger.
 log.index.size.max.bytes | INT | 10485760 | [4,...] | medium | cluster-wide | Largest size of an offset index; a segment whose index is full is rolled.
-log.local.retention.bytes | LONG | -2 | [-2,...] | medium | cluster-wide, no effect | How many bytes of a tiered partition stay on local disk; -2 means all that log.retention.bytes allows.
-log.local.retention.ms | LONG | -2 | [-2,...] | medium | cluster-wide, no effect | How long segments of a tiered partition stay on local disk; -2 means as long as log.retention.ms allows.
+log.local.retention.bytes | LONG | -2 | [-2,...] | medium | cluster-wide | How many bytes of a tiered partition stay on local disk; -2 means all that log.retention.bytes allows.
+log.local.retention.ms | LONG | -2 | [-2,...] | medium | cluster-wide | How long segments of a tiered partition stay on local disk; -2 means as long as log.retention.ms allows.
 log.message.timestamp.after.max.ms | LONG | 3600000 | [0,...] | medium | cluster-wide | By how much a record's timestamp may be ahead of the broker's clock when it sets no timestamps itself.
 log.message.timestamp.before.max.ms | LONG | 9223372036854775807 | [0,...] | medium | cluster-wide | By how much a record's timestamp may be behind the broker's clock when it sets no timestamps itself.
 log.message.timestamp.type | STRING | CreateTime | [CreateTime, LogAppendTime] | medium | cluster-wide | Whose clock is in the records: CreateTime is the producer's, LogAppendTime the broker's.
 log.preallocate | BOOLEAN | false | | medium | cluster-wide, no effect | Whether the file of a new segment is made at full size at once.
-log.remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide, no effect | A closed segment may be copied to remote storage once so many newer bytes exist; -1 leaves it to the time.
-log.remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide, no effect | A closed segment may be copied to remote storage at this age; -1 leaves it to the size.
+log.remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide | The default for remote.copy.lag.bytes of topics.
+log.remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide | The default for remote.copy.lag.ms of topics.
 log.retention.bytes | LONG | -1 | | high | cluster-wide | Largest size of a partition before its oldest segments are deleted; -1 is no bound.
 log.retention.check.interval.ms | LONG | 300000 | [1,...] | medium | read-only | How often logs are looked at for segments that may be deleted.
 log.retention.hours | INT | 168 | | high | read-only | How long segments are kept, in hours; weaker than log.retention.minutes and log.retention.ms.

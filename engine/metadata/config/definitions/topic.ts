@@ -6,6 +6,7 @@ errors.deadletterqueue.topic.name | STRING | | | medium | cluster-wide | Makes t
 millrace.delayed.delivery | BOOLEAN | false | | medium | cluster-wide | Whether consumers get a record only at the time in its header millrace.deliver-at, or after the pause in millrace.deliver-after. Retry topics do that without this key.
 millrace.delayed.max.ms | LONG | 604800000 | [0,...,3153600000000] | medium | cluster-wide | The longest delay that a record's headers may ask for. Retention and compaction stop at the oldest record that waits.
 millrace.delayed.max.records | INT | 1000000 | [0,...,10000000] | medium | cluster-wide | How many records may wait in one partition; more are refused. Each takes up to 80 bytes of memory on every replica.
+millrace.remote.compacted | BOOLEAN | false | | medium | cluster-wide | Whether a compacted topic may be tiered. Tombstones then stay, and segments that have left the disk are not cleaned again. Apache Kafka's brokers cannot serve such a topic.
 millrace.retry.pauses.ms | LIST | | pauses | medium | cluster-wide | Makes the topic a retry topic: a record that is sent to it for the nth time comes back after the nth of these pauses, which are separated by commas.
 millrace.schema.payload.validation | BOOLEAN | false | | medium | cluster-wide | Whether the keys and values that confluent.key.schema.validation and confluent.value.schema.validation check must also fit the schema that they name.
 `;
@@ -26,8 +27,8 @@ follower.replication.throttled.replicas | LIST | | throttled replicas | medium |
 index.interval.bytes | INT | 4096 | [0,...] | medium | cluster-wide | An entry is added to a segment's offset index for about every so many bytes of log.
 internal.segment.bytes | INT | null | | medium | cluster-wide | Size at which a segment is closed, without a lower bound; for tests.
 leader.replication.throttled.replicas | LIST | | throttled replicas | medium | cluster-wide | Replicas whose copying is throttled on the leader's side, as partition:broker pairs separated by commas, or * for all.
-local.retention.bytes | LONG | -2 | [-2,...] | medium | cluster-wide, no effect | How many bytes of a partition stay on local disk once they are in remote storage; -2 means as many as retention.bytes allows.
-local.retention.ms | LONG | -2 | [-2,...] | medium | cluster-wide, no effect | How long segments stay on local disk once they are in remote storage; -2 means as long as retention.ms allows.
+local.retention.bytes | LONG | -2 | [-2,...] | medium | cluster-wide | How many bytes of a partition stay on local disk once they are in remote storage; -2 means as many as retention.bytes allows.
+local.retention.ms | LONG | -2 | [-2,...] | medium | cluster-wide | How long segments stay on local disk once they are in remote storage; -2 means as long as retention.ms allows.
 max.compaction.lag.ms | LONG | 9223372036854775807 | [1,...] | medium | cluster-wide | A record of a compacted topic is cleaned at the latest this long after it was written.
 max.decompressed.message.bytes | INT | 2147483639 | [1,...,2147483639] | medium | cluster-wide | Largest record of a compressed batch that is taken, once it is decompressed.
 max.message.bytes | INT | 1048588 | [0,...] | medium | cluster-wide | Largest record batch that is taken, as it arrives (compressed, if it is).
@@ -38,10 +39,10 @@ min.cleanable.dirty.ratio | DOUBLE | 0.5 | [0,...,1] | medium | cluster-wide | S
 min.compaction.lag.ms | LONG | 0 | [0,...] | medium | cluster-wide | For this long after it was written a record is not compacted away.
 min.insync.replicas | INT | 1 | [1,...] | medium | cluster-wide | How many replicas must have a batch, the leader included, before a producer with acks=all gets a success. If fewer are in sync, the producer gets an error.
 preallocate | BOOLEAN | false | | medium | cluster-wide, no effect | Whether the file of a new segment is made at full size at once.
-remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide, no effect | A closed segment may be copied to remote storage once so many newer bytes exist; -1 leaves it to the time.
-remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide, no effect | A closed segment may be copied to remote storage at this age; -1 leaves it to the size.
-remote.log.copy.disable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether a tiered topic stops moving segments to remote storage; what is there stays readable, and local retention follows retention.ms and retention.bytes.
-remote.log.delete.on.disable | BOOLEAN | false | | medium | cluster-wide, no effect | Whether what is in remote storage is deleted when tiered storage is turned off for the topic.
+remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide | A closed segment is copied to remote storage once so many newer bytes exist, or when remote.copy.lag.ms says so; -1 means as many as local.retention.bytes allows.
+remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide | A closed segment is copied to remote storage at this age, or when remote.copy.lag.bytes says so; -1 means as long as local.retention.ms allows.
+remote.log.copy.disable | BOOLEAN | false | | medium | cluster-wide | Whether a tiered topic stops moving segments to remote storage; what is there stays readable, and local retention follows retention.ms and retention.bytes.
+remote.log.delete.on.disable | BOOLEAN | false | | medium | cluster-wide | Whether what is in remote storage may be deleted when tiered storage is turned off for the topic. Without it, tiered storage cannot be turned off.
 remote.storage.enable | BOOLEAN | false | | medium | cluster-wide | Whether segments of the topic are moved to remote storage. The node must have remote.log.storage.system.enable.
 retention.bytes | LONG | -1 | | medium | cluster-wide | Largest size of a partition before its oldest segments are deleted; -1 is no bound.
 retention.ms | LONG | 604800000 | [-1,...] | medium | cluster-wide | How long segments are kept before they are deleted; -1 is for ever.

@@ -1,0 +1,154 @@
+import type { ByteStream } from '../base/object-store.ts';
+import { formatEpochs } from '../log/epoch-checkpoint.ts';
+import type { SealedSegment } from '../log/sealed-segments.ts';
+import { randomUuid } from '../protocol/uuid.ts';
+import { epochsBetween } from './lineage.ts';
+import type { Link } from './link.ts';
+import { changeEvent } from './metadata-records.ts';
+import { Pace } from './pace.ts';
+import type { Remover } from './remover.ts';
+import { type RemoteSegment, segmentState } from './segment-metadata.ts';
+import * as services from './shard-services.ts';
+import { Slots } from './slots.ts';
+import { nameOf, type TierParts } from './tier-parts.ts';
+
+/** A copy that has begun and not finished. It is tried again under the same id, so failures leave nothing behind. */
+export interface Attempt {
+  current: RemoteSegment | null;
+}
+
+/** The leader or the segment changed under a copy. That is no failure. */
+class Overtaken extends Error {}
+
+/** A long copy asks this often whether its broker still leads. */
+const confirmEveryMs = 5000;
+
+/** Copies segments to the tier: announces each in the catalogue, writes its objects, and then marks it as finished. */
+export class Copier {
+  private readonly parts: TierParts;
+  private readonly remover: Remover;
+  private readonly slots: Slots;
+  private readonly pace: Pace;
+
+  constructor(parts: TierParts, remover: Remover) {
+    const { settings, clock } = parts;
+    this.parts = parts;
+    this.remover = remover;
+    this.slots = new Slots(() => settings().number('remote.log.manager.copier.thread.pool.size'));
+    this.pace = new Pace(clock, () => settings().number('remote.log.manager.copy.max.bytes.per.second'));
+  }
+
+  /** Copies the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
+  copyNext(link: Link, view: services.LogView, attempt: Attempt): Promise<boolean> {
+    const { health, counts } = this.parts;
+    return this.slots.run(async () => {
+      try {
+        const sealed = await link.call(services.nextSealed, view.term);
+        // The log may have grown since it was looked at; the next round knows the epochs of the new records.
+        const isDue = sealed !== null && sealed.nextOffset <= view.logEndOffset;
+        if (isDue) await this.copy(link, view, sealed, attempt);
+        health.worked('copy', nameOf(view.term));
+        return isDue;
+      } catch (error) {
+        if (error instanceof Overtaken) return false;
+        counts.add(view.term.topic, 'copyErrors');
+        health.failed('copy', error, nameOf(view.term));
+        return false;
+      }
+    });
+  }
+
+  private async copy(link: Link, view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<void> {
+    const { store, metadata, counts, clock, logger } = this.parts;
+    const started = await this.announce(view, sealed, attempt);
+    counts.add(started.topic, 'copyRequests');
+    const customMetadata = await store.copy(
+      { ...started, leaderEpochs: started.epochs },
+      {
+        log: this.records(link, view.term, sealed),
+        offset: sealed.offsetIndex,
+        time: sealed.timeIndex,
+        transaction: sealed.transactionIndex,
+        producerSnapshot: sealed.producerSnapshot,
+        leaderEpoch: formatEpochs(epochsBetween(view.epochs, 0, sealed.nextOffset)),
+      },
+    );
+    const finished = { ...started, customMetadata, state: segmentState.copyFinished, eventTimestampMs: clock.wallMs() };
+    const mostBytes = this.parts.settings().number('remote.log.metadata.custom.metadata.max.bytes');
+    if (customMetadata !== null && customMetadata.length > mostBytes) {
+      const key = 'remote.log.metadata.custom.metadata.max.bytes';
+      throw new Error(`the store's metadata for a segment has ${customMetadata.length} bytes, more than ${key}`);
+    }
+    // A follower may have cut the file while it was read.
+    if (await link.call(services.confirm, view.term)) await metadata.publish(started, [changeEvent(finished)]);
+    else await this.abandon(finished, attempt);
+    // A newer leader may have taken the copy for abandoned, and deleted its objects before all of them were there.
+    if (this.stateOf(started) !== segmentState.copyFinished) await this.abandon(finished, attempt);
+    attempt.current = null;
+    counts.add(started.topic, 'copyBytes', started.sizeBytes);
+    const { startOffset, endOffset, sizeBytes, segmentId } = started;
+    logger.info({ partition: nameOf(started), startOffset, endOffset, sizeBytes, segmentId }, 'a segment was tiered');
+  }
+
+  /** Only this broker could finish the copy, so it may also delete it. */
+  private async abandon(segment: RemoteSegment, attempt: Attempt): Promise<never> {
+    attempt.current = null;
+    await this.remover.remove(segment, [segment]);
+    throw new Overtaken();
+  }
+
+  private stateOf(segment: RemoteSegment): number | undefined {
+    return this.parts.metadata.partition(segment)?.get(segment.segmentId)?.state;
+  }
+
+  private async announce(view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<RemoteSegment> {
+    const { metadata, random, clock, nodeId } = this.parts;
+    const { baseOffset: startOffset, nextOffset, sizeBytes, maxTimestampMs } = sealed;
+    const endOffset = nextOffset - 1;
+    const { current } = attempt;
+    if (current?.startOffset === startOffset && current.endOffset === endOffset && current.sizeBytes === sizeBytes) {
+      // The answer to the write that finished it may have been lost.
+      await metadata.catchUp(current);
+      const state = this.stateOf(current);
+      if (state === segmentState.copyStarted) return current;
+      attempt.current = null;
+      if (state === segmentState.copyFinished) throw new Overtaken();
+    }
+    const epochs = epochsBetween(view.epochs, startOffset, nextOffset);
+    if (epochs.length === 0) throw new Error(`the records of ${sealed.path} have no leader epoch`);
+    const { topic, topicId, partition } = view.term;
+    const segment: RemoteSegment = {
+      ...{ topic, topicId, partition, startOffset, endOffset, sizeBytes, maxTimestampMs, epochs },
+      segmentId: randomUuid(random),
+      isTransactionIndexEmpty: sealed.transactionIndex === null,
+      customMetadata: null,
+      state: segmentState.copyStarted,
+      brokerId: nodeId,
+      eventTimestampMs: clock.wallMs(),
+    };
+    attempt.current = segment;
+    await metadata.publish(segment, [{ kind: 'segment', segment }]);
+    return segment;
+  }
+
+  private async *records(link: Link, term: services.Term, sealed: SealedSegment): ByteStream {
+    const { readSegment, counts, clock } = this.parts;
+    const { baseOffset, nextOffset, sizeBytes } = sealed;
+    const ofSegment = { ...term, segment: { baseOffset, nextOffset, sizeBytes } };
+    let confirmedMs: number | undefined;
+    try {
+      for await (const piece of readSegment(sealed)) {
+        // The first answer also says that the open file is the one that was described, and not its cleaned successor.
+        if (confirmedMs === undefined || clock.monotonicMs() - confirmedMs > confirmEveryMs) {
+          if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term))) throw new Overtaken();
+          confirmedMs = clock.monotonicMs();
+        }
+        const waitedMs = await this.pace.take(piece.length);
+        counts.copyThrottledMs += waitedMs;
+        yield piece;
+      }
+    } catch (error) {
+      throw (await link.call(services.confirm, ofSegment)) ? error : new Overtaken();
+    }
+  }
+}

@@ -1,0 +1,82 @@
+/** Decides, from a log and its catalogue, how much of the log is in the tier and what leaves the tier. */
+import { agreedEndOffset } from './lineage.ts';
+import type { ListedSegment, PartitionCatalogue } from './partition-catalogue.ts';
+import { segmentState } from './segment-metadata.ts';
+import type { LogView } from './shard-services.ts';
+
+/**
+ * The last offset up to which the tier has the log's records; -1 if it has none. A gap among the records on disk ends
+ * it, so they are neither deleted nor left out of the next copy.
+ */
+export function tieredThrough(catalogue: PartitionCatalogue | undefined, view: LogView): number {
+  if (catalogue === undefined) return -1;
+  let offset = view.localLogStartOffset;
+  for (let found = catalogue.next(offset, view); found !== undefined; found = catalogue.next(offset, view)) {
+    if (found.segment.startOffset > offset) break;
+    offset = found.endOffset + 1;
+  }
+  return Math.min(offset - 1, catalogue.highestOffset(view));
+}
+
+/** The first offset that can be read, from the tier or from disk. */
+export function firstReadableOffset(catalogue: PartitionCatalogue | undefined, view: LogView): number {
+  const first = catalogue?.next(view.logStartOffset, view)?.segment.startOffset ?? Number.POSITIVE_INFINITY;
+  return Math.max(view.logStartOffset, Math.min(first, view.localLogStartOffset));
+}
+
+/**
+ * The log start that retention.ms and retention.bytes ask for. `localOnlyBytes` are on disk and not in the tier;
+ * `throughOffset` is `tieredThrough`.
+ */
+export function retainedFrom(
+  catalogue: PartitionCatalogue,
+  view: LogView,
+  { localOnlyBytes, throughOffset, nowMs }: { localOnlyBytes: number; throughOffset: number; nowMs: number },
+): number {
+  const { retentionMs, retentionBytes, cleanupDelete } = view.rules;
+  let offset = view.logStartOffset;
+  if (!cleanupDelete) return offset;
+  let surplusBytes = Number.NEGATIVE_INFINITY;
+  if (retentionBytes >= 0) {
+    surplusBytes = localOnlyBytes - retentionBytes;
+    let found = catalogue.next(offset, view);
+    for (; found !== undefined && found.endOffset <= throughOffset; found = catalogue.next(found.endOffset + 1, view)) {
+      surplusBytes += found.segment.sizeBytes;
+    }
+  }
+  for (let found = catalogue.next(offset, view); found !== undefined; found = catalogue.next(offset, view)) {
+    const { sizeBytes, maxTimestampMs } = found.segment;
+    const isExpired = retentionMs >= 0 && nowMs - maxTimestampMs > retentionMs;
+    if (found.endOffset > throughOffset || (!isExpired && surplusBytes < sizeBytes)) break;
+    surplusBytes -= sizeBytes;
+    offset = found.endOffset + 1;
+  }
+  return offset;
+}
+
+/**
+ * Segments that no reader needs: those before the log start, those of a history that was lost before the log's first
+ * epoch, those whose records another segment has too, and those whose deletion has begun. Unfinished copies are not
+ * among them.
+ */
+export function unneededSegments(catalogue: PartitionCatalogue, view: LogView): ListedSegment[] {
+  const firstEpoch = view.logStartOffset > 0 ? (view.epochs[0]?.epoch ?? -1) : -1;
+  const unneeded: ListedSegment[] = [];
+  let widest: { segment: ListedSegment; endOffset: number } | undefined;
+  for (const segment of catalogue.segments) {
+    if (segment.state === segmentState.copyStarted) continue;
+    const isLost = segment.epochs.every(({ epoch }) => epoch < firstEpoch);
+    if (segment.state === segmentState.deleteStarted || segment.endOffset < view.logStartOffset || isLost) {
+      unneeded.push(segment);
+      continue;
+    }
+    // The rest of a segment that another history continues may be needed after the next unclean election.
+    if (agreedEndOffset(segment, view) !== segment.endOffset) continue;
+    if (widest !== undefined && segment.endOffset <= widest.endOffset) unneeded.push(segment);
+    else {
+      if (widest?.segment.startOffset === segment.startOffset) unneeded.push(widest.segment);
+      widest = { segment, endOffset: segment.endOffset };
+    }
+  }
+  return unneeded;
+}

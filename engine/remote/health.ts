@@ -1,0 +1,83 @@
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import { StoreError } from '../base/object-store.ts';
+import type { TierProblem, TierWork } from '../protocol/tier-report.ts';
+
+/** One kind of work logs a failure at most this often. */
+const logEveryMs = 60_000;
+/** A failure of work that is not tried again counts for this long. */
+const forgetAfterMs = 15 * 60_000;
+/** The failures of more partitions than this are counted, but not kept apart. */
+const mostSubjects = 10_000;
+
+const sentences: Readonly<Record<TierWork, string>> = {
+  copy: 'segments cannot be copied to tiered storage, and stay on disk',
+  delete: 'segments cannot be deleted from tiered storage',
+  read: 'tiered storage cannot be read',
+  metadata: 'the list of tiered segments cannot be read or written',
+};
+
+interface Failure {
+  readonly sinceMs: number;
+  readonly lastMs: number;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** What fails at present, and why. It writes the log for that, a line a minute at most. */
+export class Health {
+  private readonly clock: Clock;
+  private readonly logger: Logger;
+  private readonly failures = new Map<TierWork, Map<string, Failure>>();
+  private readonly logged = new Map<TierWork, { atMs: number; unloggedCount: number; isOpen: boolean }>();
+
+  constructor(clock: Clock, logger: Logger) {
+    this.clock = clock;
+    this.logger = logger;
+  }
+
+  /** `subject`: the partition, if the failure may concern only one. */
+  failed(work: TierWork, error: unknown, subject = ''): void {
+    const failures = this.failures.get(work) ?? new Map<string, Failure>();
+    this.failures.set(work, failures);
+    const lastMs = this.clock.wallMs();
+    const reason = error instanceof StoreError ? error.reason : 'other';
+    const message = error instanceof Error ? error.message : String(error);
+    const key = failures.has(subject) || failures.size < mostSubjects ? subject : '';
+    failures.set(key, { sinceMs: failures.get(key)?.sinceMs ?? lastMs, lastMs, reason, message });
+    const atMs = this.clock.monotonicMs();
+    const logged = this.logged.get(work);
+    if (logged !== undefined && atMs - logged.atMs < logEveryMs) {
+      logged.unloggedCount++;
+      return;
+    }
+    const fields = { reason, cause: message, ...(subject !== '' && { partition: subject }) };
+    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, sentences[work]);
+    this.logged.set(work, { atMs, unloggedCount: 0, isOpen: true });
+  }
+
+  worked(work: TierWork, subject = ''): void {
+    const failures = this.failures.get(work);
+    const logged = this.logged.get(work);
+    if (failures?.delete(subject) !== true || failures.size > 0 || logged?.isOpen !== true) return;
+    logged.isOpen = false;
+    this.logger.info({ work }, 'tiered storage works again');
+  }
+
+  /** This broker has no more work for the partition. */
+  forget(subject: string): void {
+    for (const failures of this.failures.values()) failures.delete(subject);
+  }
+
+  /** For each kind of work the latest cause, and the time of the first failure. */
+  problems(): TierProblem[] {
+    const oldestMs = this.clock.wallMs() - forgetAfterMs;
+    return [...this.failures].flatMap(([work, failures]) => {
+      for (const [subject, { lastMs }] of failures) if (lastMs < oldestMs) failures.delete(subject);
+      const all = [...failures.values()];
+      if (all.length === 0) return [];
+      const { reason, message } = all.reduce((a, b) => (b.lastMs >= a.lastMs ? b : a));
+      return [{ work, reason, message, sinceMs: Math.min(...all.map(({ sinceMs }) => sinceMs)) }];
+    });
+  }
+}

@@ -1,0 +1,45 @@
+/** The keys of Apache Kafka's TopicBasedRemoteLogMetadataManager, which stand behind `rlmm.config.`. */
+import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { ConfigError } from '../metadata/config/types.ts';
+import type { MetadataTopicShape } from './metadata-topic.ts';
+
+export interface MetadataSettings {
+  readonly waitMs: number;
+  readonly retryMs: number;
+  /** The topic as it is created in a cluster of so many brokers. */
+  readonly shape: (brokerCount: number) => MetadataTopicShape;
+}
+
+/** Only whole segments are deleted from disk, so those of the topic are small. */
+const segmentBytes = 16 * 1024 * 1024;
+
+/** Throws ConfigError. */
+export function metadataSettings({ values, originals }: BrokerConfig): MetadataSettings {
+  const whole = (name: string, least: number): number | undefined => {
+    const key = `${values.text('remote.log.metadata.manager.impl.prefix')}remote.log.metadata.${name}`;
+    const text = originals.get(key)?.trim();
+    if (text === undefined) return undefined;
+    if (/^-?\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
+    throw new ConfigError(`Invalid value ${text} for configuration ${key}: Value must be a number, at least ${least}`);
+  };
+  const partitionCount = whole('topic.num.partitions', 1) ?? 50;
+  const givenFactor = whole('topic.replication.factor', 1);
+  const givenInSync = whole('topic.min.isr', 1);
+  const retentionMs = whole('topic.retention.ms', -1) ?? -1;
+  return {
+    waitMs: whole('consume.wait.ms', 0) ?? 120_000,
+    retryMs: whole('initialization.retry.interval.ms', 0) ?? 100,
+    shape: (brokerCount) => {
+      const replicationFactor = givenFactor ?? Math.max(1, Math.min(3, brokerCount));
+      const configs = {
+        'cleanup.policy': 'delete',
+        'min.insync.replicas': String(givenInSync ?? (replicationFactor >= 3 ? 2 : 1)),
+        'remote.storage.enable': 'false',
+        'retention.bytes': '-1',
+        'retention.ms': String(retentionMs),
+        'segment.bytes': String(segmentBytes),
+      };
+      return { partitionCount, replicationFactor, configs };
+    },
+  };
+}

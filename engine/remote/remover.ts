@@ -1,0 +1,69 @@
+import { changeEvent } from './metadata-records.ts';
+import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
+import { Slots } from './slots.ts';
+import { nameOf, type TierParts } from './tier-parts.ts';
+
+/** The objects of this many segments are deleted before the catalogue is told, and other work gets a turn. */
+const segmentsAtOnce = 256;
+
+/** Deletes segments: marks them, removes their objects, and only then takes them out of the catalogue. */
+export class Remover {
+  private readonly parts: TierParts;
+  private readonly slots: Slots;
+
+  constructor(parts: TierParts) {
+    this.parts = parts;
+    this.slots = new Slots(() => parts.settings().number('remote.log.manager.expiration.thread.pool.size'));
+  }
+
+  /**
+   * All segments are marked at once, so that nothing relies on them any more. True if some were deleted and others are
+   * left for the next call. Failures are reported here; the next call tries again.
+   */
+  async remove(partition: TieredPartition, segments: readonly RemoteSegment[]): Promise<boolean> {
+    const { metadata, health } = this.parts;
+    const name = nameOf(partition);
+    try {
+      const unmarked = segments.filter(({ state }) => state !== segmentState.deleteStarted);
+      await metadata.publish(partition, this.changes(unmarked, segmentState.deleteStarted));
+      const failures: unknown[] = [];
+      const deleted: RemoteSegment[] = [];
+      const deleteOne = async (segment: RemoteSegment): Promise<void> => {
+        // A store that refuses everything is not asked hundreds of times; one bad object does not stop the others.
+        if (failures.length > deleted.length + 2) return;
+        await this.deleteObjects(segment).then(
+          () => deleted.push(segment),
+          (error) => failures.push(error),
+        );
+      };
+      await Promise.all(segments.slice(0, segmentsAtOnce).map((each) => this.slots.run(() => deleteOne(each))));
+      await metadata.publish(partition, this.changes(deleted, segmentState.deleteFinished));
+      if (deleted.length > 0) {
+        this.parts.logger.info({ partition: name, segments: deleted.length }, 'segments were deleted from the tier');
+      }
+      if (failures.length > 0) throw failures[0];
+      health.worked('delete', name);
+      return segments.length > segmentsAtOnce;
+    } catch (error) {
+      health.failed('delete', error, name);
+      return false;
+    }
+  }
+
+  /** The store leaves the objects of a borrowed segment alone. */
+  async deleteObjects(segment: RemoteSegment): Promise<void> {
+    const { store, counts } = this.parts;
+    counts.add(segment.topic, 'deleteRequests');
+    try {
+      await store.delete(segment);
+    } catch (error) {
+      counts.add(segment.topic, 'deleteErrors');
+      throw error;
+    }
+  }
+
+  private changes(segments: readonly RemoteSegment[], state: SegmentState) {
+    const { nodeId: brokerId, clock } = this.parts;
+    return segments.map((segment) => changeEvent({ ...segment, state, brokerId, eventTimestampMs: clock.wallMs() }));
+  }
+}

@@ -1,0 +1,124 @@
+import type { Uuid } from '../base/brands.ts';
+import type { Backlog } from '../log/sealed-segments.ts';
+import type { Attempt, Copier } from './copier.ts';
+import type { Gauges } from './counts.ts';
+import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
+import type { Link } from './link.ts';
+import type { ListedSegment } from './partition-catalogue.ts';
+import type { Remover } from './remover.ts';
+import { segmentState, type TieredPartition } from './segment-metadata.ts';
+import * as services from './shard-services.ts';
+import type { Slots } from './slots.ts';
+import { graceMs, nameOf, type TierParts } from './tier-parts.ts';
+import type { Trimmer } from './trimmer.ts';
+
+export interface Workers {
+  readonly copier: Copier;
+  readonly remover: Remover;
+  readonly trimmer: Trimmer;
+  /** Bounds how many logs are opened and looked at together. */
+  readonly looks: Slots;
+}
+
+/**
+ * The work for one tiered replica, one step after the other. Every replica learns how much of its log is in the tier;
+ * a leader also expires segments and copies new ones. A round starts from what the log and the catalogue say, so it
+ * continues whatever a crash or an earlier leader left undone.
+ */
+export class ReplicaTask {
+  readonly partition: TieredPartition;
+  /** Null unless the replica leads. */
+  gauges: Gauges | null = null;
+  /** The replica led when it was last there. */
+  hasLed = false;
+  private readonly link: Link;
+  private readonly parts: TierParts;
+  private readonly workers: Workers;
+  private readonly attempt: Attempt = { current: null };
+  /** When each unfinished copy that is not this task's was first seen. */
+  private danglingSinceMs = new Map<Uuid, number>();
+  private caughtUpEpoch = -1;
+
+  constructor(partition: TieredPartition, link: Link, parts: TierParts, workers: Workers) {
+    this.partition = partition;
+    this.link = link;
+    this.parts = parts;
+    this.workers = workers;
+  }
+
+  /** True if there is more to do at once. */
+  async round(): Promise<boolean> {
+    const { metadata, health } = this.parts;
+    const { copier, remover, trimmer, looks } = this.workers;
+    const view = await looks.run(() => this.link.call(services.look, this.partition));
+    this.hasLed = view?.isLeader ?? this.hasLed;
+    if (view?.isLeader !== true) {
+      this.gauges = null;
+      this.attempt.current = null;
+      health.forget(nameOf(this.partition));
+      if (view !== null) await this.tell(view);
+      return false;
+    }
+    // The log start is raised over missing segments only if they are certainly missing.
+    const hasGap = firstReadableOffset(metadata.partition(view.term), view) > view.logStartOffset;
+    if (hasGap || view.term.leaderEpoch !== this.caughtUpEpoch) await metadata.catchUp(this.partition);
+    this.caughtUpEpoch = view.term.leaderEpoch;
+    const backlog = await this.tell(view);
+    if (backlog === null) return false;
+    const logStartOffset = this.logStartFor(view, backlog);
+    // No segment is deleted before the log start has durably passed it.
+    if (logStartOffset > view.logStartOffset) {
+      return this.link.call(services.raiseLogStart, { ...view.term, offset: logStartOffset });
+    }
+    const isCopying = backlog.segmentCount > 0 && !view.rules.isCopyDisabled;
+    if (!isCopying) {
+      this.attempt.current = null;
+      health.worked('copy', nameOf(this.partition));
+    }
+    const doomed = this.doomed(view);
+    this.measure(view, backlog, doomed);
+    const hasMoreToDelete = await remover.remove(this.partition, doomed);
+    if (doomed.length > 0) this.measure(view, backlog, this.doomed(view));
+    else await trimmer.repeatOldRecords(view);
+    return (isCopying && (await copier.copyNext(this.link, view, this.attempt))) || hasMoreToDelete;
+  }
+
+  private tell(view: services.LogView): Promise<Backlog | null> {
+    const offset = tieredThrough(this.parts.metadata.partition(this.partition), view);
+    const epoch = view.epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
+    return this.link.call(services.tellTiered, { ...view.term, offset, epoch });
+  }
+
+  private logStartFor(view: services.LogView, { localOnlyBytes }: Backlog): number {
+    const catalogue = this.parts.metadata.partition(this.partition);
+    const readable = firstReadableOffset(catalogue, view);
+    if (catalogue === undefined || readable > view.logStartOffset) return readable;
+    const throughOffset = tieredThrough(catalogue, view);
+    return retainedFrom(catalogue, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
+  }
+
+  private doomed(view: services.LogView): ListedSegment[] {
+    const catalogue = this.parts.metadata.partition(this.partition);
+    const nowMs = this.parts.clock.monotonicMs();
+    const dangling = (catalogue?.segments ?? []).filter(
+      ({ state, segmentId }) => state === segmentState.copyStarted && segmentId !== this.attempt.current?.segmentId,
+    );
+    const sinceMs = new Map(dangling.map(({ segmentId }) => [segmentId, this.danglingSinceMs.get(segmentId) ?? nowMs]));
+    this.danglingSinceMs = sinceMs;
+    const abandoned = dangling.filter(({ segmentId }) => nowMs - sinceMs.get(segmentId)! >= graceMs(this.parts));
+    return catalogue === undefined ? [] : [...unneededSegments(catalogue, view), ...abandoned];
+  }
+
+  private measure(view: services.LogView, backlog: Backlog, doomed: readonly ListedSegment[]): void {
+    const catalogue = this.parts.metadata.partition(this.partition);
+    const { isCopyDisabled } = view.rules;
+    this.gauges = {
+      copyLagBytes: isCopyDisabled ? 0 : backlog.sealedBytes,
+      copyLagSegments: isCopyDisabled ? 0 : backlog.segmentCount,
+      deleteLagBytes: doomed.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      deleteLagSegments: doomed.length,
+      sizeBytes: catalogue?.sizeBytes ?? 0,
+      segmentCount: catalogue?.segments.length ?? 0,
+    };
+  }
+}

@@ -1,0 +1,65 @@
+/** What the remote thread asks a shard about its tiered partitions, and what a shard tells the thread. */
+import type { LogConfig } from '../base/log-config.ts';
+import type { Backlog, SealedSegment, SegmentBounds } from '../log/sealed-segments.ts';
+import type { BrokerConfigs } from '../metadata/delta.ts';
+import type { Lineage } from './lineage.ts';
+import type { Service } from './link.ts';
+import type { TieredPartition } from './segment-metadata.ts';
+
+export interface Survey {
+  /** The shard's replicas of topics with remote.storage.enable. */
+  readonly replicas: readonly TieredPartition[];
+  /** Whether the cluster has such a topic at all. */
+  readonly hasTieredTopics: boolean;
+  /** Registered brokers, fenced ones included. */
+  readonly brokerCount: number;
+  /** The partitions of `__remote_log_metadata` that this node leads. */
+  readonly ledMetadataPartitions: readonly number[];
+  readonly dynamicConfigs: BrokerConfigs;
+}
+
+export const survey: Service<null, Survey> = { name: 'survey' };
+
+/** A replica in one leader epoch. Questions that name it are answered with null or false when the epoch is over. */
+export interface Term extends TieredPartition {
+  readonly leaderEpoch: number;
+}
+
+export interface LogView extends Lineage {
+  readonly term: Term;
+  readonly isLeader: boolean;
+  readonly logStartOffset: number;
+  readonly localLogStartOffset: number;
+  readonly rules: Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'cleanupDelete' | 'isCopyDisabled'>;
+}
+
+/** Null if the shard has no such replica now, or its log is offline. */
+export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
+
+/** Says up to where the log is in the tier, and with which leader epoch there; local retention follows. */
+export const tellTiered: Service<Term & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
+  name: 'tellTiered',
+};
+
+export const nextSealed: Service<Term, SealedSegment | null> = { name: 'nextSealed' };
+
+/** Whether the replica still leads and, if one is named, still has the segment. */
+export const confirm: Service<Term & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
+
+/** Raises a leader's log start to at least `offset`. True when that is durable. */
+export const raiseLogStart: Service<Term & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
+
+/** `disabled`: this node leads the partition, and its topic is not tiered. */
+export type Fate = 'deleted' | 'disabled' | 'kept';
+
+export interface Fates {
+  /** The answers are at least as new as this offset of the cluster's metadata. */
+  readonly imageOffset: number;
+  readonly fates: readonly Fate[];
+}
+
+/** Any shard answers it for all partitions. */
+export const fatesOf: Service<readonly TieredPartition[], Fates> = { name: 'fatesOf' };
+
+/** From a shard: leaders, topics or settings have changed. */
+export const somethingChanged: Service<null, null> = { name: 'somethingChanged' };

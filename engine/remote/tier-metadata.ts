@@ -1,0 +1,191 @@
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import { ProtocolError } from '../protocol/protocol-error.ts';
+import { Catalogue } from './catalogue.ts';
+import type { Health } from './health.ts';
+import {
+  decodeRemoteEvent,
+  encodeRemoteEvent,
+  metadataPartitionOf,
+  type RemoteEvent,
+  remoteMetadataTopic,
+} from './metadata-records.ts';
+import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from './metadata-topic.ts';
+import { pause } from './pace.ts';
+import type { PartitionCatalogue } from './partition-catalogue.ts';
+import type { TieredPartition } from './segment-metadata.ts';
+
+/** The catalogue is not loaded, or is behind. Trying again later helps. */
+export class TierNotReady extends Error {}
+
+export interface TierMetadataOptions {
+  readonly topic: MetadataTopic;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly health: Health;
+  /** How long a write waits until it is read back. */
+  readonly waitMs: number;
+  /** The first pause after a failure. */
+  readonly retryMs: number;
+  readonly onLoaded: () => void;
+}
+
+const longestRetryMs = 5000;
+/** While a cluster starts, the topic has no leaders. That is no problem to report. */
+const startGraceMs = 30_000;
+
+type PartitionName = Omit<TieredPartition, 'topic'>;
+
+/** This broker's copy of the catalogue. It changes only by what is read from the topic, own writes included. */
+export class TierMetadata {
+  private readonly options: TierMetadataOptions;
+  private loaded = new Catalogue();
+  /** For each partition of the topic: the next offset to read, and the end when loading began. */
+  private positions: number[] = [];
+  private endsAtStart: number[] = [];
+  private readonly waiting = new Set<() => void>();
+  private isLoaded = false;
+  private isFollowing = false;
+  private isClosed = false;
+
+  constructor(options: TierMetadataOptions) {
+    this.options = options;
+  }
+
+  get isReady(): boolean {
+    return this.isLoaded;
+  }
+
+  /** Throws TierNotReady. */
+  get catalogue(): Catalogue {
+    if (!this.isLoaded) throw new TierNotReady(`${remoteMetadataTopic} is not loaded yet`);
+    return this.loaded;
+  }
+
+  /** Undefined if the partition has no segments in the tier. Throws TierNotReady. */
+  partition(partition: PartitionName): PartitionCatalogue | undefined {
+    return this.catalogue.of(partition);
+  }
+
+  /** The partition of the topic that has the events of `partition`. */
+  homeOf(partition: PartitionName): number {
+    if (!this.isLoaded) throw new TierNotReady(`${remoteMetadataTopic} is not loaded yet`);
+    return metadataPartitionOf(partition, this.positions.length);
+  }
+
+  position(home: number): number {
+    return this.positions[home] ?? 0;
+  }
+
+  /** Loads the topic and follows it until `close`. It is created first if it does not exist. Later calls do nothing. */
+  start(shape: () => MetadataTopicShape): void {
+    if (this.isFollowing) return;
+    this.isFollowing = true;
+    void this.follow(shape);
+  }
+
+  close(): void {
+    this.isClosed = true;
+  }
+
+  /** Resolves when the catalogue has all that was written about the partition before the call. */
+  async catchUp(partition: PartitionName): Promise<void> {
+    const home = this.homeOf(partition);
+    const [endOffset] = await this.options.topic.offsets([home], 'latest');
+    await this.reach(home, endOffset);
+  }
+
+  /** Resolves when the events are durable and in the catalogue. After a rejection some of them may still arrive. */
+  async publish(partition: PartitionName, events: readonly RemoteEvent[]): Promise<void> {
+    if (events.length === 0) return;
+    const home = this.homeOf(partition);
+    await this.reach(home, (await this.options.topic.append(home, events.map(encodeRemoteEvent))) + 1);
+  }
+
+  private reach(home: number, offset: number): Promise<void> {
+    const { clock, waitMs } = this.options;
+    const isReached = (): boolean => this.isLoaded && this.position(home) >= offset;
+    if (isReached()) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const late = clock.schedule(waitMs, () => {
+        this.waiting.delete(look);
+        reject(new TierNotReady(`${remoteMetadataTopic}-${home} was not read up to ${offset} within ${waitMs} ms`));
+      });
+      const look = (): void => {
+        if (!isReached()) return;
+        late.cancel();
+        this.waiting.delete(look);
+        resolve();
+      };
+      this.waiting.add(look);
+    });
+  }
+
+  private async follow(shape: () => MetadataTopicShape): Promise<void> {
+    const { topic, clock, health, retryMs } = this.options;
+    const startedMs = clock.monotonicMs();
+    let failureCount = 0;
+    let isChecked = false;
+    while (!this.isClosed) {
+      try {
+        if (!isChecked) await this.check(shape);
+        isChecked = true;
+        this.take([]);
+        this.take(await topic.read(this.positions));
+        failureCount = 0;
+        health.worked('metadata');
+      } catch (error) {
+        if (this.isClosed) return;
+        isChecked = false;
+        if (this.isLoaded || clock.monotonicMs() - startedMs > startGraceMs) health.failed('metadata', error);
+        await pause(clock, Math.min(longestRetryMs, Math.max(1, retryMs) * 2 ** failureCount++));
+      }
+    }
+  }
+
+  /** Loads from the start if records were deleted before they were read, or if the topic is another one now. */
+  private async check(shape: () => MetadataTopicShape): Promise<void> {
+    const { topic } = this.options;
+    let length = await topic.partitionCount();
+    if (length === 0) {
+      await topic.create(shape());
+      length = await topic.partitionCount();
+    }
+    if (length === 0) throw new TierNotReady(`${remoteMetadataTopic} does not exist yet`);
+    const partitions = Array.from({ length }, (_, partition) => partition);
+    const starts = await topic.offsets(partitions, 'earliest');
+    const ends = await topic.offsets(partitions, 'latest');
+    const fits = (position: number, at: number): boolean => position >= starts[at] && position <= ends[at];
+    if (this.positions.length === length && this.positions.every(fits)) return;
+    this.isLoaded = false;
+    this.loaded = new Catalogue();
+    this.positions = starts;
+    this.endsAtStart = ends;
+  }
+
+  private take(records: readonly MetadataTopicRecord[]): void {
+    const { logger, onLoaded } = this.options;
+    for (const { partition, offset, value } of records) {
+      this.positions[partition] = offset + 1;
+      try {
+        this.loaded.replay(decodeRemoteEvent(value ?? new Uint8Array(0)), offset);
+      } catch (error) {
+        if (!(error instanceof ProtocolError)) throw error;
+        this.options.health.failed(
+          'metadata',
+          new Error(
+            `the record at offset ${offset} of ${remoteMetadataTopic}-${partition} was skipped: ${error.message}`,
+          ),
+          'records',
+        );
+      }
+    }
+    if (!this.isLoaded && this.positions.every((position, at) => position >= this.endsAtStart[at])) {
+      this.isLoaded = true;
+      const segments = this.loaded.partitions().reduce((sum, each) => sum + each.segments.length, 0);
+      logger.info({ segments }, 'the list of tiered segments is loaded');
+      onLoaded();
+    }
+    for (const look of [...this.waiting]) look();
+  }
+}

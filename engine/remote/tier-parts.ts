@@ -1,0 +1,47 @@
+import type { NodeId } from '../base/brands.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import type { ByteStream } from '../base/object-store.ts';
+import type { Random } from '../base/random.ts';
+import type { SegmentStore } from '../base/segment-store.ts';
+import type { SealedSegment } from '../log/sealed-segments.ts';
+import type { ConfigValues } from '../metadata/config/values.ts';
+import type { Counts } from './counts.ts';
+import type { Health } from './health.ts';
+import type { MetadataTopic } from './metadata-topic.ts';
+import type { TieredPartition } from './segment-metadata.ts';
+import type { TierMetadata } from './tier-metadata.ts';
+
+/** The world around the remote thread, injected. */
+export interface TierEnvironment {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly store: SegmentStore;
+  readonly topic: MetadataTopic;
+  /** The first `sizeBytes` of a segment's file. It is opened once, so a later rename does no harm. */
+  readonly readSegment: (file: Pick<SealedSegment, 'root' | 'path' | 'sizeBytes'>) => ByteStream;
+}
+
+/** What all parts of the remote thread share. */
+export interface TierParts extends TierEnvironment {
+  readonly nodeId: NodeId;
+  readonly metadata: TierMetadata;
+  readonly health: Health;
+  readonly counts: Counts;
+  /** The broker's values as they are now. */
+  readonly settings: () => ConfigValues;
+}
+
+export function nameOf({ topic, partition }: TieredPartition): string {
+  return `${topic}-${partition}`;
+}
+
+export function intervalMs({ settings }: Pick<TierParts, 'settings'>): number {
+  return settings().number('remote.log.manager.task.interval.ms');
+}
+
+/** How long work that another broker may still be doing is left to it. */
+export function graceMs(parts: TierParts): number {
+  return Math.max(2000, 10 * intervalMs(parts));
+}

@@ -1,0 +1,180 @@
+import type { Timer } from '../base/clock.ts';
+import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
+import type { TierReport } from '../protocol/tier-report.ts';
+import { Copier } from './copier.ts';
+import { Counts } from './counts.ts';
+import { Health } from './health.ts';
+import { type Link, LinkError } from './link.ts';
+import { type MetadataSettings, metadataSettings } from './metadata-settings.ts';
+import { Remover } from './remover.ts';
+import { ReplicaTask, type Workers } from './replica-task.ts';
+import { partitionKey, type TieredPartition } from './segment-metadata.ts';
+import * as services from './shard-services.ts';
+import { Slots } from './slots.ts';
+import { Sweeper } from './sweeper.ts';
+import { TierMetadata } from './tier-metadata.ts';
+import { intervalMs, nameOf, type TierEnvironment, type TierParts } from './tier-parts.ts';
+import { Trimmer } from './trimmer.ts';
+
+/** Changes that come within this time are looked at together. */
+const gatherMs = 100;
+
+/** A broker's tiered storage: all that the remote thread does. `links` has one for each shard. */
+export class Tier {
+  readonly parts: TierParts;
+  private readonly config: BrokerConfig;
+  private readonly links: readonly Link[];
+  private readonly metadataSettings: MetadataSettings;
+  private readonly workers: Workers;
+  private readonly sweeper: Sweeper;
+  private values;
+  private dynamicText = '';
+  private brokerCount = 1;
+  private tasks = new Map<string, ReplicaTask>();
+  /** Partitions for which work is under way. There is never more than one piece of work for each. */
+  private readonly busy = new Set<string>();
+  private timer: Timer | undefined;
+  private dueMs = Number.POSITIVE_INFINITY;
+  private isSurveying = false;
+  private isClosed = false;
+
+  /** Throws ConfigError. */
+  constructor(config: BrokerConfig, links: readonly Link[], environment: TierEnvironment) {
+    const { clock, logger, topic } = environment;
+    this.config = config;
+    this.links = links;
+    this.values = resolveBroker(config, noDynamicConfigs).values;
+    this.metadataSettings = metadataSettings(config);
+    const health = new Health(clock, logger);
+    const onLoaded = (): void => this.surveyIn(0);
+    const metadata = new TierMetadata({ ...this.metadataSettings, topic, clock, logger, health, onLoaded });
+    const settings = () => this.values;
+    this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new Counts(), settings };
+    const remover = new Remover(this.parts);
+    const looks = new Slots(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
+    this.workers = { remover, looks, copier: new Copier(this.parts, remover), trimmer: new Trimmer(this.parts) };
+    this.sweeper = new Sweeper(this.parts, remover);
+    for (const link of links) {
+      link.onConnected = () => this.surveyIn(0);
+      link.serve(services.somethingChanged, (_, reply) => {
+        this.surveyIn(gatherMs);
+        reply(null, null);
+      });
+    }
+  }
+
+  start(): void {
+    for (const link of this.links) link.open();
+    this.surveyIn(intervalMs(this.parts));
+  }
+
+  /** Begins nothing more. What is under way is left as a crash would leave it. */
+  close(): void {
+    this.isClosed = true;
+    this.timer?.cancel();
+    this.parts.metadata.close();
+    for (const link of this.links) link.close();
+  }
+
+  report(): TierReport {
+    const replicas = this.tasks.values().map(({ partition, gauges }) => ({ topic: partition.topic, gauges }));
+    return { ...this.parts.counts.report(replicas), problems: this.parts.health.problems() };
+  }
+
+  private surveyIn(delayMs: number): void {
+    const { clock } = this.parts;
+    if (this.isClosed || clock.monotonicMs() + delayMs >= this.dueMs) return;
+    this.dueMs = clock.monotonicMs() + delayMs;
+    this.timer?.cancel();
+    this.timer = clock.schedule(delayMs, () => {
+      this.dueMs = Number.POSITIVE_INFINITY;
+      this.surveyIn(this.isSurveying ? gatherMs : intervalMs(this.parts));
+      if (this.isSurveying) return;
+      this.isSurveying = true;
+      void this.attempt('upkeep', () => this.survey()).then(() => {
+        this.isSurveying = false;
+      });
+    });
+  }
+
+  private async survey(): Promise<void> {
+    const { metadata, topic } = this.parts;
+    const surveys = await Promise.all(this.links.map((link) => link.call(services.survey, null)));
+    const [{ dynamicConfigs, hasTieredTopics, brokerCount, ledMetadataPartitions }] = surveys;
+    this.brokerCount = brokerCount;
+    this.configure(dynamicConfigs);
+    this.assign(surveys);
+    if (!metadata.isReady) {
+      // The topic is made when it is first needed, because all brokers have usually joined by then.
+      const isNeeded = hasTieredTopics || (await topic.partitionCount()) > 0;
+      if (isNeeded) metadata.start(() => this.metadataSettings.shape(this.brokerCount));
+      return;
+    }
+    for (const [key, task] of this.tasks) this.work(task.partition, () => this.tasks.get(key)?.round());
+    // These ask other nodes, which may take long.
+    this.once('sweep', () => this.sweep(ledMetadataPartitions));
+    this.once('trim', () => this.workers.trimmer.trim(ledMetadataPartitions));
+  }
+
+  private configure({ cluster, broker }: services.Survey['dynamicConfigs']): void {
+    const text = JSON.stringify([cluster, broker]);
+    if (text === this.dynamicText) return;
+    this.dynamicText = text;
+    this.values = resolveBroker(this.config, { clusterWide: new Map(cluster), ofBroker: new Map(broker) }).values;
+  }
+
+  private assign(surveys: readonly services.Survey[]): void {
+    const earlier = this.tasks;
+    this.tasks = new Map();
+    for (const [shard, { replicas }] of surveys.entries()) {
+      for (const partition of replicas) {
+        const key = partitionKey(partition);
+        this.tasks.set(
+          key,
+          earlier.get(key) ?? new ReplicaTask(partition, this.links[shard], this.parts, this.workers),
+        );
+      }
+    }
+    for (const [key, { partition, hasLed }] of earlier) {
+      if (this.tasks.has(key)) continue;
+      this.parts.health.forget(nameOf(partition));
+      if (hasLed) this.sweeper.stoppedLeading(partition);
+    }
+  }
+
+  private async sweep(ledMetadataPartitions: readonly number[]): Promise<void> {
+    const isOther = (partition: TieredPartition): boolean => !this.tasks.has(partitionKey(partition));
+    const others = [...this.parts.metadata.catalogue.partitions()].map(({ partition }) => partition).filter(isOther);
+    for (const partition of await this.sweeper.find(this.links[0], others, ledMetadataPartitions)) {
+      this.work(partition, () => (isOther(partition) ? this.sweeper.empty(partition) : undefined));
+    }
+  }
+
+  /** Repeats `step` while it says that there is more to do. */
+  private work(partition: TieredPartition, step: () => Promise<boolean> | undefined): void {
+    const repeat = async (): Promise<void> => {
+      let hasMore: boolean | undefined = true;
+      while (hasMore === true && !this.isClosed) hasMore = await step();
+    };
+    this.once(partitionKey(partition), repeat, nameOf(partition));
+  }
+
+  private once(key: string, task: () => Promise<void>, subject = key): void {
+    if (this.busy.has(key)) return;
+    this.busy.add(key);
+    void this.attempt(subject, task).then(() => this.busy.delete(key));
+  }
+
+  /** The next survey tries again. A shard that is starting is no problem of the tier. */
+  private async attempt(subject: string, task: () => Promise<void>): Promise<void> {
+    const { health, logger } = this.parts;
+    try {
+      await task();
+      health.worked('metadata', subject);
+    } catch (error) {
+      if (error instanceof LinkError || this.isClosed) logger.debug({ err: error }, 'work on the tier was put off');
+      else health.failed('metadata', error, subject);
+    }
+  }
+}

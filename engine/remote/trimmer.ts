@@ -1,0 +1,82 @@
+import { agreedEndOffset } from './lineage.ts';
+import { finishedEvents } from './metadata-records.ts';
+import { segmentState } from './segment-metadata.ts';
+import type { LogView } from './shard-services.ts';
+import { graceMs, type TierParts } from './tier-parts.ts';
+
+/** A segment is written again when this many records follow it, and this many more for each segment that lives. */
+const slack = { records: 1000, perSegment: 8 } as const;
+/** One round writes at most this many segments of a partition again. */
+const repeatsAtOnce = 1000;
+
+interface Usage {
+  segmentCount: number;
+  firstNeededOffset: number;
+}
+
+/**
+ * Keeps `__remote_log_metadata` from growing for ever. The leader of each of its partitions deletes the records before
+ * the oldest one that is needed. So that one old segment does not hold all later records, its leader writes its two
+ * records again; Apache Kafka's brokers load these like any others.
+ */
+export class Trimmer {
+  private readonly parts: TierParts;
+  private usage = new Map<number, Usage>();
+  /** What may be deleted at the next trim. Readers that are a little behind have got past it by then. */
+  private planned = new Map<number, number>();
+  private readonly deleted = new Map<number, number>();
+  private trimmedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: TierParts) {
+    this.parts = parts;
+  }
+
+  /** `ledPartitions`: those of the topic that this node leads. */
+  async trim(ledPartitions: readonly number[]): Promise<void> {
+    const { metadata, clock, topic } = this.parts;
+    if (clock.monotonicMs() - this.trimmedMs < graceMs(this.parts)) return;
+    this.trimmedMs = clock.monotonicMs();
+    this.measure();
+    const earlier = this.planned;
+    this.planned = new Map(
+      ledPartitions.map((home) => [home, this.usage.get(home)?.firstNeededOffset ?? metadata.position(home)]),
+    );
+    for (const [home, neededOffset] of [...this.planned]) {
+      const offset = Math.min(neededOffset, earlier.get(home) ?? 0);
+      if (offset < (this.deleted.get(home) ?? 0) + slack.records) continue;
+      await topic.deleteBefore(home, offset);
+      this.deleted.set(home, offset);
+    }
+  }
+
+  /** Only a leader calls this, and never while it deletes segments, so a deleted one cannot come back. */
+  async repeatOldRecords(view: LogView): Promise<void> {
+    const { metadata } = this.parts;
+    const home = metadata.homeOf(view.term);
+    const usage = this.usage.get(home);
+    if (usage === undefined) return;
+    const oldOffset = metadata.position(home) - slack.records - slack.perSegment * usage.segmentCount;
+    if (usage.firstNeededOffset >= oldOffset) return;
+    // In Apache Kafka's cache a segment of another history would take the place of the one that replaced it.
+    const old = (metadata.partition(view.term)?.segments ?? []).filter(
+      (each) =>
+        each.recordOffset < oldOffset &&
+        each.state === segmentState.copyFinished &&
+        agreedEndOffset(each, view) === each.endOffset,
+    );
+    await metadata.publish(view.term, old.slice(0, repeatsAtOnce).flatMap(finishedEvents));
+  }
+
+  private measure(): void {
+    const { metadata } = this.parts;
+    this.usage = new Map();
+    for (const { partition, segments } of metadata.catalogue.partitions()) {
+      const home = metadata.homeOf(partition);
+      const usage = this.usage.get(home) ?? { segmentCount: 0, firstNeededOffset: Number.POSITIVE_INFINITY };
+      this.usage.set(home, usage);
+      usage.segmentCount += segments.length;
+      for (const { recordOffset } of segments)
+        usage.firstNeededOffset = Math.min(usage.firstNeededOffset, recordOffset);
+    }
+  }
+}

@@ -1,0 +1,178 @@
+import type { TopicRow } from '../../base/brands.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Slices } from '../../base/slices.ts';
+import type { Backlog } from '../../log/sealed-segments.ts';
+import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
+import type { Link, LinkReply } from '../../remote/link.ts';
+import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
+import type { TieredPartition } from '../../remote/segment-metadata.ts';
+import * as services from '../../remote/shard-services.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { ShardConfig } from '../shard-config.ts';
+
+export interface ShardTierParts {
+  readonly replicas: ShardReplicas;
+  readonly config: ShardConfig;
+  readonly slices: Slices;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly cluster: () => ClusterView;
+}
+
+/** A shard's side of tiered storage. It answers the remote thread, which decides what is copied and deleted. */
+export class ShardTier {
+  readonly link: Link;
+  private readonly parts: ShardTierParts;
+  private imageOffset = -1;
+
+  constructor(parts: ShardTierParts, link: Link) {
+    this.parts = parts;
+    this.link = link;
+    link.serve(services.survey, (_, reply) => parts.slices.run(this.survey(reply)));
+    link.serve(services.look, (partition, reply) => this.look(partition, reply));
+    link.serve(services.fatesOf, (partitions, reply) => {
+      reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.fateOf(each)) });
+    });
+    link.serve(services.tellTiered, ({ offset, epoch, ...term }, reply) => {
+      this.inTerm(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
+    });
+    link.serve(services.nextSealed, (term, reply) => {
+      this.leading(term, (partition) => {
+        if (partition === null) reply(null, null);
+        else partition.log.sealedSegments().next(parts.clock.wallMs(), reply);
+      });
+    });
+    link.serve(services.confirm, ({ segment, ...term }, reply) => {
+      this.leading(term, (partition) => {
+        reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
+      });
+    });
+    link.serve(services.raiseLogStart, ({ offset, ...term }, reply) => {
+      this.leading(term, (partition) => {
+        if (partition === null || offset > partition.log.highWatermark) reply(null, false);
+        // Followers are not waited for: one that becomes the leader finds the log start in the catalogue.
+        else partition.deleteRecordsBefore(offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
+      });
+    });
+  }
+
+  /** The shard's logs were found: from now on the thread may ask. */
+  start(): void {
+    this.link.open();
+  }
+
+  close(): void {
+    this.link.close();
+  }
+
+  applied(delta: ShardDelta): void {
+    this.imageOffset = delta.imageOffset;
+    const changes = delta.lead.length + delta.topicConfigs.length + delta.removedTopics.length;
+    if (changes === 0 && !delta.hasNewTopics && delta.brokerConfigs === null) return;
+    // A thread that is not there looks at everything when it starts.
+    this.link.ask(services.somethingChanged, null, () => {});
+  }
+
+  private *survey(reply: LinkReply<services.Survey>): Generator<void> {
+    const { replicas: own, config, cluster } = this.parts;
+    const { topics, partitions } = own.metadata;
+    const { nodeId } = config.fixed;
+    const topicRows: TopicRow[] = [];
+    topics.forEachTopic((row) => topicRows.push(row));
+    const replicas: TieredPartition[] = [];
+    let hasTieredTopics = false;
+    for (const topicRow of topicRows) {
+      yield;
+      if (!this.isTiered(topicRow)) continue;
+      hasTieredTopics = true;
+      const name = { topic: topics.nameOf(topicRow), topicId: topics.idOf(topicRow) };
+      for (const [partition, row] of this.rowsOf(topicRow).entries()) {
+        if (own.owns(row) && partitions.hasReplica(row, nodeId)) replicas.push({ ...name, partition });
+      }
+    }
+    const ledMetadataPartitions = this.rowsOf(topics.findByNameString(remoteMetadataTopic)).flatMap((row, partition) =>
+      partitions.leader(row) === nodeId ? [partition] : [],
+    );
+    const { clusterWide, ofBroker } = config.effective.dynamic;
+    const dynamicConfigs = { cluster: [...clusterWide], broker: [...ofBroker] };
+    const brokerCount = cluster().brokers.length;
+    reply(null, { replicas, hasTieredTopics, brokerCount, ledMetadataPartitions, dynamicConfigs });
+  }
+
+  private isTiered(topicRow: TopicRow): boolean {
+    const { replicas, config } = this.parts;
+    return replicas.metadata.topics.isLive(topicRow) && config.topicSettings(topicRow).log.isTiered;
+  }
+
+  private rowsOf(topicRow: TopicRow): number[] {
+    const { topics } = this.parts.replicas.metadata;
+    const length = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
+    return Array.from({ length }, (_, partition) => topics.partitionRow(topicRow, partition));
+  }
+
+  private fateOf({ topicId, partition }: TieredPartition): services.Fate {
+    const { replicas, config } = this.parts;
+    const { topics, partitions } = replicas.metadata;
+    const topicRow = topics.findByIdUuid(topicId);
+    if (topicRow < 0) return 'deleted';
+    const row = topics.partitionRow(topicRow, partition);
+    return row >= 0 && partitions.leader(row) === config.fixed.nodeId && !this.isTiered(topicRow) ? 'disabled' : 'kept';
+  }
+
+  /** This counts as use, so the log of a tiered partition stays open and remembers how much of it is in the tier. */
+  private open({ topicId, partition }: TieredPartition, use: (partition: Partition | null) => void): void {
+    const { replicas } = this.parts;
+    const { topics } = replicas.metadata;
+    const topicRow = topics.findByIdUuid(topicId);
+    const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
+    const found = row < 0 || !replicas.owns(row) ? -1 : replicas.findReplica(row, topics.generationOf(topicRow));
+    if (typeof found === 'number') use(null);
+    else found.whenOpen(() => use(found.isOnline && found.logConfig.isTiered ? found : null));
+  }
+
+  private inTerm(term: services.Term, use: (partition: Partition | null) => void): void {
+    this.open(term, (partition) => use(partition?.leaderEpoch === term.leaderEpoch ? partition : null));
+  }
+
+  private leading(term: services.Term, use: (partition: Partition | null) => void): void {
+    this.inTerm(term, (partition) => use(partition?.role === 'leader' ? partition : null));
+  }
+
+  private look(name: TieredPartition, reply: LinkReply<services.LogView | null>): void {
+    this.open(name, (partition) => {
+      if (partition === null) return reply(null, null);
+      const { epochs, logEndOffset, logStartOffset, localLogStartOffset } = partition.log;
+      const { retentionMs, retentionBytes, cleanupDelete, isCopyDisabled } = partition.logConfig;
+      return reply(null, {
+        ...{ epochs: [...epochs], logEndOffset, logStartOffset, localLogStartOffset },
+        term: { ...name, leaderEpoch: partition.leaderEpoch },
+        isLeader: partition.role === 'leader',
+        rules: { retentionMs, retentionBytes, cleanupDelete, isCopyDisabled },
+      });
+    });
+  }
+
+  private setTiered(partition: Partition, offset: number, epoch: number): Backlog | null {
+    const { log } = partition;
+    // A follower may have cut its log since it was looked at.
+    const isOnDisk = offset >= log.localLogStartOffset;
+    if (isOnDisk && (offset >= log.logEndOffset || log.epochForOffset(offset) !== epoch)) return null;
+    const hasRisen = offset > log.highestTieredOffset;
+    log.setHighestTieredOffset(offset);
+    if (hasRisen) this.freeDisk(partition);
+    return log.sealedSegments().backlog;
+  }
+
+  private freeDisk(partition: Partition): void {
+    const { clock, logger } = this.parts;
+    partition.log.applyRetention(clock.wallMs(), (error, segments) => {
+      if (error !== null) logger.warn({ err: error, partition: partition.name }, 'retention failed');
+      else if (segments > 0) {
+        logger.info({ partition: partition.name, segments }, 'segments were deleted by retention');
+        partition.published.start();
+      }
+    });
+  }
+}

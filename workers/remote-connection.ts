@@ -1,0 +1,41 @@
+import type { ConnectSettings } from '../client/settings.ts';
+import { digests } from '../engine/io/digests.ts';
+import { fetchToken } from '../engine/io/oauth-token.ts';
+import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '../engine/metadata/config/resolve.ts';
+import { listenerValues, protocolOf, usesTls } from '../engine/security/protocols.ts';
+import { nodeClients } from '../engine/security/sasl/node-clients.ts';
+import { textsOf, tlsSettings } from '../engine/security/tls-settings.ts';
+import type { RemoteTask } from '../engine/threads/remote-task.ts';
+
+/** How the remote thread connects to the cluster: as this broker does on the task's listener. Throws JaasError. */
+export function remoteConnection({ properties, listener, address }: RemoteTask): ConnectSettings {
+  const config = resolveBroker(parseBrokerConfig(withClientKeys(properties, listener)), noDynamicConfigs);
+  const tls = async () => {
+    const { loadMaterial } = await import('../engine/io/tls/load-material.ts');
+    return loadMaterial(tlsSettings(textsOf(listenerValues(config, listener))));
+  };
+  return {
+    bootstrap: address,
+    clientId: `__remote_log_metadata_client_${config.fixed.nodeId}`,
+    logIn: nodeClients({ config, listenerName: listener, digests, fetchToken }),
+    tls: usesTls(protocolOf(config.fixed.protocolMap, listener)) ? tls : undefined,
+  };
+}
+
+/** On a listener that is named for this purpose, the `ssl.` and `sasl.` keys of Apache Kafka's clients come first. */
+function withClientKeys(properties: ReadonlyMap<string, string>, listener: string): ReadonlyMap<string, string> {
+  const { values } = parseBrokerConfig(properties);
+  if (values.textOrNull('remote.log.metadata.manager.listener.name') === null) return properties;
+  const prefix = `${values.text('remote.log.metadata.manager.impl.prefix')}remote.log.metadata.common.client.`;
+  const mechanismKey = 'sasl.mechanism.inter.broker.protocol';
+  const mechanism = properties.get(`${prefix}sasl.mechanism`) ?? values.text(mechanismKey);
+  const ofListener = `listener.name.${listener.toLowerCase()}.`;
+  const changed = new Map(properties).set(`${ofListener}${mechanismKey}`, mechanism);
+  for (const [name, value] of properties) {
+    const key = name.startsWith(prefix) ? name.slice(prefix.length) : '';
+    if (key.startsWith('ssl.')) changed.set(ofListener + key, value);
+    else if (key.startsWith('sasl.')) changed.set(`${ofListener}${mechanism.toLowerCase()}.${key}`, value);
+  }
+  return changed;
+}

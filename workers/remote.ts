@@ -1,0 +1,41 @@
+/** The thread for tiered storage: it copies segments to the store, deletes them there, and reads them for the shards. */
+import { join } from 'node:path';
+import { parentPort, workerData } from 'node:worker_threads';
+import { MetadataTopicClient } from '../client/metadata-topic-client.ts';
+import { assert } from '../engine/base/assert.ts';
+import { fileBody } from '../engine/buckets/file-body.ts';
+import { openSegmentStore } from '../engine/buckets/open-segment-store.ts';
+import { systemClock } from '../engine/io/clock.ts';
+import { createLogger } from '../engine/io/logger.ts';
+import { SystemRandom } from '../engine/io/random.ts';
+import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
+import { Tier } from '../engine/remote/tier.ts';
+import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
+import { openRemoteLink } from './remote-channel.ts';
+import { remoteConnection } from './remote-connection.ts';
+
+assert(parentPort !== null, 'the remote thread is started by the coordinator');
+const port = parentPort;
+const task = workerData as RemoteTask;
+const report = (message: RemoteReport): void => port.postMessage(message);
+
+try {
+  const links = Array.from({ length: task.shards }, (_, shard) => openRemoteLink(task.directories, shard));
+  const tier = new Tier(parseBrokerConfig(task.properties), links, {
+    clock: systemClock,
+    random: new SystemRandom(),
+    logger: createLogger({ thread: 'remote', level: task.logLevel }),
+    store: openSegmentStore(task.properties),
+    topic: new MetadataTopicClient(remoteConnection(task)),
+    readSegment: ({ root, path, sizeBytes }) => fileBody(join(root, path), sizeBytes),
+  });
+  tier.start();
+  // Copies that are under way are not waited for: the next leader deletes what they leave.
+  port.once('message', () => {
+    tier.close();
+    process.exit(0);
+  });
+  report({ kind: 'ready' });
+} catch (error) {
+  report({ kind: 'refused', message: (error as Error).message });
+}

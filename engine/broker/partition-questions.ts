@@ -1,4 +1,5 @@
 import type { PartitionRow } from '../base/brands.ts';
+import type { RestoreStep } from '../protocol/restore-fields.ts';
 
 /** Rare questions to the shard that owns a partition, as plain data, because they may go to another thread. */
 export type PartitionQuestion =
@@ -13,6 +14,7 @@ export type PartitionQuestion =
     }
   | { readonly kind: 'epochEnds'; readonly items: readonly EpochEndItem[] }
   | { readonly kind: 'deleteRecords'; readonly items: readonly DeleteRecordsItem[] }
+  | { readonly kind: 'restore'; readonly items: readonly RestoreItem[] }
   | { readonly kind: 'producers'; readonly items: readonly ProducersItem[] }
   | { readonly kind: 'logSizes'; readonly items: readonly PartitionItem[] }
   | { readonly kind: 'alterLogDirs'; readonly items: readonly AlterLogDirItem[] };
@@ -57,6 +59,10 @@ export interface DeleteRecordsAnswer {
   readonly errorCode: number;
   /** The lowest log start of all live replicas; -1 if it is not known. */
   readonly lowWatermark: number;
+}
+
+export interface RestoreItem extends PartitionItem {
+  readonly step: RestoreStep;
 }
 
 export interface ProducersItem extends PartitionItem {

@@ -32,6 +32,7 @@ export class ProducerIds {
   private reserve: ProducerIdBlock | undefined;
   private prefetchBelow = 0;
   private isAsking = false;
+  private isAnswerStale = false;
   private waiting: IdTaken[] = [];
   private timer: Timer | undefined;
 
@@ -60,6 +61,13 @@ export class ProducerIds {
     this.ask();
   }
 
+  /** Gives out no id of a block that was asked for until now. */
+  discard(): void {
+    this.left = 0;
+    this.reserve = undefined;
+    this.isAnswerStale = this.isAsking;
+  }
+
   private ask(): void {
     if (this.isAsking || this.reserve !== undefined) return;
     this.isAsking = true;
@@ -68,6 +76,11 @@ export class ProducerIds {
 
   private received(block: ProducerIdBlock): void {
     this.isAsking = false;
+    if (this.isAnswerStale) {
+      this.isAnswerStale = false;
+      this.ask();
+      return;
+    }
     if (block.errorCode !== 0) {
       this.failWaiting();
       return;

@@ -36,6 +36,7 @@ export function partitionRecord(
   isr: readonly NodeId[],
   directories: readonly DirectoryId[],
   version: number,
+  leaderEpoch = 0,
 ): MetadataRecord {
   assert(isr.length > 0, 'a new partition must have a replica that can lead');
   const message = {
@@ -47,7 +48,7 @@ export function partitionRecord(
     addingReplicas: emptyList,
     leader: isr[0],
     leaderRecoveryState: 0,
-    leaderEpoch: 0,
+    leaderEpoch,
     partitionEpoch: 0,
     directories: version >= 1 ? directories : [],
     eligibleLeaderReplicas: null,

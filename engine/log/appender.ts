@@ -13,6 +13,7 @@ import type { Flusher } from './flusher.ts';
 import { closedError, type Finished, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
+import { beginEpoch } from './restored-producers.ts';
 import { rollSegment } from './roll.ts';
 import { mostOffsetDelta, type Segment } from './segment.ts';
 
@@ -79,7 +80,7 @@ export class Appender {
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
     // Old batches have no epoch: the known epochs of other batches would contradict them.
     if (header.isOld) state.epochs.clear();
-    else if (epoch !== state.epochs.latestEpoch) state.epochs.assign(epoch, baseOffset);
+    else if (epoch !== state.epochs.latestEpoch) beginEpoch(state, epoch, baseOffset);
     const indexes = segment.indexes!;
     const aborted = state.producers.apply(header.bytes, header.at);
     if (aborted !== null) {

@@ -18,6 +18,7 @@ import { lookUpOffset, type OffsetAndTimestamp } from './offset-lookup.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
 import type { AppendOrigin, ProducerState, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
+import { beginEpoch } from './restored-producers.ts';
 import { advanceLogStart, retain, retentionDueMs } from './retention.ts';
 import { SealedSegments } from './sealed-segments.ts';
 import { keepUp, renameDirectory, takeOver } from './take-over.ts';
@@ -270,7 +271,12 @@ export class PartitionLog {
 
   /** A leader begins its term: its epoch counts from the end of the log, even before its first batch. */
   assignEpoch(epoch: number): void {
-    this.#state.epochs.assign(epoch, this.#state.stagedEndOffset);
+    beginEpoch(this.#state, epoch, this.#state.stagedEndOffset);
+  }
+
+  /** Undoes that while the epoch has no batch, so that restored batches with older epochs can be staged. */
+  withdrawEpoch(): void {
+    this.#state.epochs.truncateFromEnd(this.#state.stagedEndOffset);
   }
 
   /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */

@@ -1,6 +1,6 @@
 import { logLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
-import { batchLastOffset } from '../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
 import { scanBatches, scanRequest } from './batch-scanner.ts';
 import { eachInOrder } from './continuation.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
@@ -10,6 +10,7 @@ import type { Finished } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { recallBatches } from './producer-recall.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
+import { endsOfRestores, forgetRestored } from './restored-producers.ts';
 import { takeSnapshot } from './roll.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 import { TransactionIndex } from './transaction-index.ts';
@@ -67,12 +68,14 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
   // A segment that was not recovered has them in its file.
   const isTold = segment.mayHaveAborts && segment.indexes === null;
   const found = new TransactionIndex();
+  const restoreEnds = endsOfRestores(state);
   const request = scanRequest(segment, segment.indexes?.offsets.positionFor(from) ?? 0, logLimits.scanChunkBytes);
   scanBatches(
     state.disk,
     request,
     (bytes, at) => {
       if (batchLastOffset(bytes, at) < from) return true;
+      if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
       state.producers.highWatermarkMoved(state.highWatermark);
       if (aborted !== null && !isTold) found.append(aborted);

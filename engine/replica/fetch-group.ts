@@ -12,6 +12,7 @@ import { evaluateInTier } from './fetch-from-tier.ts';
 import type { FetchMemory } from './fetch-memory.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
+import { consumerError } from './restore.ts';
 import { copyVisible, partOf, type TierPage } from './tier.ts';
 import type { Watch } from './watches.ts';
 
@@ -234,7 +235,9 @@ export class FetchGroup {
     words[at + fetchEntry.divergingEpoch] = -1;
     words[at + fetchEntry.preferredReplica] = -1;
     words[at + fetchEntry.readable] = 0;
-    const refused = partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, this.reader.onlyOfLeaders);
+    const refused =
+      partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, this.reader.onlyOfLeaders) ||
+      (readsToLogEnd(this.reader) ? 0 : consumerError(partition));
     if (refused !== 0) {
       failEntry(this.words, at, refused);
       words[at + fetchEntry.leaderEpoch] = partition.leaderEpoch;
@@ -253,7 +256,7 @@ export class FetchGroup {
       return null;
     }
     if (this.reader.rack !== 0) {
-      const preferred = partition.preferredReplica(this.reader.rack, fetchOffset);
+      const preferred = partition.leadership?.preferredReplica(this.reader.rack, fetchOffset) ?? -1;
       words[at + fetchEntry.preferredReplica] = preferred;
       if (preferred >= 0) return null;
     }

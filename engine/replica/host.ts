@@ -18,6 +18,8 @@ export interface TopicSettings {
   /** Each partition adds its own `topicPartition`. */
   readonly validation: Omit<ValidationConfig, 'topicPartition'>;
   readonly minInsyncReplicas: number;
+  /** Absent or empty unless the topic is being restored. */
+  readonly restoreSource?: string;
   /**
    * Partitions whose followers together get no more than the leader's quota, and partitions that copy no more than the
    * follower's quota.

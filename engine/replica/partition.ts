@@ -103,6 +103,11 @@ export class Partition implements AppendTarget {
     return this.leadership !== null && this.log.highWatermark < this.leadership.epochStartOffset;
   }
 
+  /** The restore that fills the log; empty if none is under way. */
+  get restoreSource(): string {
+    return this.settings.restoreSource ?? '';
+  }
+
   /** This node will lead as soon as everything that it copied is in its log. */
   get isToLead(): boolean {
     return this.nextAssignment !== null;
@@ -243,6 +248,7 @@ export class Partition implements AppendTarget {
     if (refused !== 0) return refused;
     if (this.role !== 'leader') return errorCode.NOT_LEADER_OR_FOLLOWER;
     if (this.log.failure !== null) return errorCode.KAFKA_STORAGE_ERROR;
+    if (this.restoreSource !== '' && append.origin !== 'replication') return errorCode.NOT_ENOUGH_REPLICAS;
     const { leadership } = this;
     if (leadership === null || append.acks !== -1) return 0;
     const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
@@ -272,11 +278,6 @@ export class Partition implements AppendTarget {
     this.advanceHighWatermark();
     this.deletions.check();
     return 0;
-  }
-
-  /** The replica from which a consumer in `rack` should read from `offset` on; -1: this one. */
-  preferredReplica(rack: number, offset: number): NodeId {
-    return this.leadership?.preferredReplica(rack, offset) ?? -1;
   }
 
   /** Removes replicas from the ISR that have been behind for too long; to be called now and then. */

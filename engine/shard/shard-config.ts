@@ -1,6 +1,7 @@
 import type { TopicRow } from '../base/brands.ts';
 import { compressionCodec } from '../base/codec.ts';
 import { addressBytes, type HostLookup } from '../base/host-address.ts';
+import { restoreKey } from '../base/restore.ts';
 import { SchemaIds } from '../base/schema-ids.ts';
 import { ListenersTerms } from '../connections/listener-terms.ts';
 import type { SchemaCheck } from '../log/validation/validation-types.ts';
@@ -92,6 +93,11 @@ export class ShardConfig {
     this.settings.delete(row);
   }
 
+  isRestoring(row: TopicRow): boolean {
+    const bytes = this.topics.configOf(row);
+    return bytes.length > 0 && this.decode(bytes).has(restoreKey);
+  }
+
   topicSettings(row: TopicRow): TopicSettings {
     const bytes = this.topics.configOf(row);
     if (bytes.length === 0) return (this.defaults ??= this.derive(new Map()));
@@ -122,6 +128,7 @@ export class ShardConfig {
         delays: topic.delays,
       },
       minInsyncReplicas: topic.minInsyncReplicas,
+      restoreSource: topic.restoreSource,
       leaderThrottled: throttledPartitions(topic.leaderThrottledReplicas, nodeId),
       followerThrottled: throttledPartitions(topic.followerThrottledReplicas, nodeId),
     };

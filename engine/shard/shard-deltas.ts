@@ -1,5 +1,6 @@
 import { Fifo } from '../base/fifo.ts';
 import type { Slices } from '../base/slices.ts';
+import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { ShardDelta } from '../metadata/delta.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { CredentialTable } from '../security/sasl/credential-table.ts';
@@ -28,6 +29,7 @@ export interface FollowingParts {
   readonly resourceConfigs: ResourceConfigTable;
   readonly credentials: CredentialTable;
   readonly access: ShardAccess;
+  readonly producerIds: ProducerIds | undefined;
   /** The delta is applied now: takes over what it says about the cluster. */
   begin(delta: ShardDelta): void;
 }
@@ -80,6 +82,8 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   resourceConfigs.apply(delta.resourceConfigs, delta.full);
   parts.credentials.apply(delta.credentials, delta.full);
   for (const topicRow of delta.topicConfigs) config.forgetTopic(topicRow);
+  // The controller has skipped the ids of restored producers, but a block from before may have some of them.
+  if (delta.topicConfigs.some((row) => config.isRestoring(row))) parts.producerIds?.discard();
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);
     configChanged(parts);

@@ -5,6 +5,7 @@ import type { Transport, TransportEvents } from '../base/transport.ts';
 import { FetchSessionCache } from '../broker/fetch-sessions.ts';
 import type { GroupQuestion } from '../broker/group-questions.ts';
 import type { PartitionQuestion } from '../broker/partition-questions.ts';
+import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
 import type { ConnectionAdmission, Connections } from '../connections/connections.ts';
@@ -99,6 +100,7 @@ export class Shard {
   readonly resourceConfigs = new ResourceConfigTable();
   readonly credentials = new CredentialTable();
   readonly access: ShardAccess;
+  producerIds: ProducerIds | undefined;
   readonly slices: Slices;
   private readonly deltas: ShardDeltas;
   private cluster: ClusterView;
@@ -388,6 +390,7 @@ export class Shard {
   private createConnections(memory: ShardIngress, requestTurn: () => void): Connections {
     const { start, environment, config, access, metrics, pulse, shortage } = this;
     const services = this.createServices();
+    this.producerIds = services.producerIds;
     return shardConnections({
       start,
       environment,

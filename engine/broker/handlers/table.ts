@@ -95,6 +95,7 @@ import { handleStreamsGroupDescribe } from './89-streams-group-describe.ts';
 import { handleStreamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
+import { orRestore } from './restore-field.ts';
 import { shareGroupApis } from './share-group-rows.ts';
 import { orLoad, orUnreadTimes } from './watch-fields.ts';
 import { withDirectories } from './with-directories.ts';
@@ -231,7 +232,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.WriteTxnMarkers,
     authorise: checkedBy(checkWriteTxnMarkers, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
-    handler: decoded(handleWriteTxnMarkers),
+    handler: decoded(orRestore(handleWriteTxnMarkers)),
   },
   {
     key: apiKey.TxnOffsetCommit,

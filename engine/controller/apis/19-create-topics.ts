@@ -15,6 +15,7 @@ import { answer, brokerLayers, type Decision, type DecisionContext, decide } fro
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem, placeReplicas } from '../placement.ts';
 import { partitionRecord, topicRecord } from '../records.ts';
+import { keptTopicId, producerIdRecords, restoredTopic } from '../restored-topics.ts';
 import { topicNameProblem } from '../topic-names.ts';
 
 type Response = Init<CreateTopicsResponse>;
@@ -38,7 +39,7 @@ export function createTopics(context: DecisionContext, request: CreateTopicsRequ
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
   for (const topic of topics) {
-    const made = createTopic(context, topic);
+    const made = createTopic(context, topic, request.topics.length);
     if (isError(made)) {
       results.push(failure(topic.name, made));
       continue;
@@ -96,24 +97,29 @@ interface Made {
 }
 
 /** The checks are in Kafka's order, so that a request with several errors gets the same one as from Kafka. */
-function createTopic(context: DecisionContext, topic: CreatableTopic): Made | ApiError {
+function createTopic(context: DecisionContext, topic: CreatableTopic, topicCount: number): Made | ApiError {
   const named = nameError(context, topic.name);
   if (named !== null) return named;
   const configs = topicConfigRecords(context, topic);
   if (isError(configs)) return configs;
   const assignments = topic.assignments.length > 0 ? manual(context, topic) : automatic(context, topic);
   if (isError(assignments)) return assignments;
+  const restored = restoredTopic(topic, topicCount);
+  if (restored !== null && isError(restored)) return restored;
   if (context.mutations?.take(assignments.length) === false) return tooManyMutations;
 
-  const topicId = randomUuid(context.random);
+  const topicId = (restored && keptTopicId(context, restored)) ?? randomUuid(context.random);
   const records: MetadataRecord[] = [topicRecord(topic.name, topicId), ...configs];
+  if (restored !== null) records.push(...producerIdRecords(context, restored));
   const version = partitionRecordVersion(context.image.featureLevel(metadataVersionFeature));
   // Partitions may share one list of replicas.
   const states = new Map<readonly NodeId[], ReplicaStates>();
   assignments.forEach((replicas, index) => {
     let state = states.get(replicas);
     if (state === undefined) states.set(replicas, (state = stateOf(context, replicas)));
-    records.push(partitionRecord(topicId, index, replicas, state.isr, state.directories, version));
+    records.push(
+      partitionRecord(topicId, index, replicas, state.isr, state.directories, version, restored?.leaderEpoch),
+    );
   });
   return { records, result: success(context, topic, topicId, assignments) };
 }

@@ -30,6 +30,7 @@ export interface TopicConfig extends LogConfig {
   readonly valueSchemaValidation: boolean;
   readonly payloadValidation: boolean;
   readonly delays: DelayRules | undefined;
+  readonly restoreSource: string;
 }
 
 /**
@@ -115,6 +116,7 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     valueSchemaValidation: values.boolean('confluent.value.schema.validation'),
     payloadValidation: values.boolean('millrace.schema.payload.validation'),
     delays: delayRules(values),
+    restoreSource: values.text('millrace.restore.source'),
   };
 }
 

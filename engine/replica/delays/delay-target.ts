@@ -9,6 +9,8 @@ export interface DelayTarget {
   readonly name: string;
   readonly role: 'leader' | 'follower';
   readonly leaderEpoch: number;
+  /** Nothing is delivered during a restore: the copies may be among the records that are still to come. */
+  readonly restoreSource?: string;
   readonly hasLog: boolean;
   readonly isOnline: boolean;
   readonly log: PartitionLog;

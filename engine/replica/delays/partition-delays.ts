@@ -121,7 +121,7 @@ export class PartitionDelays {
   /** Does what follows from the state as it is now. */
   private advance(): void {
     const { target, state } = this;
-    const epoch = this.isRunning && target.role === 'leader' ? target.leaderEpoch : -1;
+    const epoch = this.isRunning && target.role === 'leader' && !target.restoreSource ? target.leaderEpoch : -1;
     if (epoch !== this.ledEpoch) this.stopDelivering();
     if (!this.isRunning) return;
     const { log } = target;

@@ -14,6 +14,7 @@ import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-r
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import type { OffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
 import type { OffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
+import { hasRestoreField } from '../../protocol/restore-fields.ts';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
@@ -92,9 +93,12 @@ const metadataTopic = '__cluster_metadata';
 export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse> = (request, { access, version }) => {
   const mayCreateAll = access.allows('Create', 'Cluster', clusterName, 'ifAllowed');
   const reasons = new Map<string, string>();
-  for (const { name, configs } of request.topics) {
+  for (const { name, configs, unknownTaggedFields } of request.topics) {
     if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name))) reasons.set(name, inWords);
     else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterRefusal);
+    else if (hasRestoreField(unknownTaggedFields) && !access.allows('Alter', 'Cluster', clusterName)) {
+      reasons.set(name, 'A restore needs Alter on the cluster.');
+    }
   }
   const allowed = request.topics.filter(({ name }) => !reasons.has(name));
   const answers = Array.from(reasons, ([name, errorMessage]) => ({

@@ -19,6 +19,7 @@ import type { TxnOffsetCommitRequest } from '../../protocol/generated/txn-offset
 import type { TxnOffsetCommitResponse } from '../../protocol/generated/txn-offset-commit-response.js';
 import type { WriteTxnMarkersRequest } from '../../protocol/generated/write-txn-markers-request.js';
 import type { WriteTxnMarkersResponse } from '../../protocol/generated/write-txn-markers-response.js';
+import { hasRestoreField, restoreAnswerField, restoreRefusal } from '../../protocol/restore-fields.ts';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, divide, eachTopic, inOrder } from './check.ts';
@@ -103,6 +104,9 @@ export const checkWriteTxnMarkers: Check<WriteTxnMarkersRequest, WriteTxnMarkers
     access.allows('Alter', 'Cluster', clusterName, 'ifAllowed') ||
     access.allows('ClusterAction', 'Cluster', clusterName);
   if (isAllowed) return { request };
+  if (request.markers.length === 0 && hasRestoreField(request.unknownTaggedFields)) {
+    return { answer: { unknownTaggedFields: restoreAnswerField(restoreRefusal(clusterRefused)) } };
+  }
   const markers = request.markers.map(({ producerId, topics }) => ({
     producerId,
     topics: topics.map(({ name, partitionIndexes }) => ({

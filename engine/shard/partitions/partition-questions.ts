@@ -17,9 +17,11 @@ import type {
 } from '../../broker/partition-questions.ts';
 import { lookupTimestamp } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { restoreRefusal } from '../../protocol/restore-fields.ts';
 import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
 import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { consumerError, restoreStep } from '../../replica/restore.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
 /** Answers other threads' questions about partitions that this shard owns: one answer for each item, in order. */
@@ -44,6 +46,11 @@ export function answerPartitionQuestion(
       break;
     case 'deleteRecords':
       forEach(replicas, question.items, failedDelete, answer, deleteRecords);
+      break;
+    case 'restore':
+      forEach(replicas, question.items, restoreRefusal, answer, (partition, { step }, done) =>
+        restoreStep(partition, step, done),
+      );
       break;
     case 'producers':
       forEach(
@@ -123,7 +130,9 @@ function lookUpOffset(
   done: (answer: ListOffsetsAnswer) => void,
 ): void {
   const { readCommitted, replicaId } = question;
-  const refused = partition.readError(item.currentLeaderEpoch, replicaId !== readerId.comparer);
+  const refused =
+    partition.readError(item.currentLeaderEpoch, replicaId !== readerId.comparer) ||
+    (replicaId === readerId.consumer ? consumerError(partition) : 0);
   if (refused !== 0) {
     done(failedLookup(refused));
     return;
@@ -158,7 +167,7 @@ function lookUpOffset(
 }
 
 function findEpochEnd(partition: Partition, item: EpochEndItem, done: (answer: EpochEndAnswer) => void): void {
-  const refused = partition.readError(item.currentLeaderEpoch);
+  const refused = partition.readError(item.currentLeaderEpoch) || consumerError(partition);
   if (refused !== 0) {
     done(failedEpochEnd(refused));
     return;

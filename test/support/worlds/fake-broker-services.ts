@@ -376,6 +376,8 @@ function succeed(_owner: ThreadIndex, question: PartitionQuestion): unknown {
       return question.items.map(({ leaderEpoch }) => ({ errorCode: 0, leaderEpoch, endOffset: 50 }));
     case 'deleteRecords':
       return question.items.map(({ offset }) => ({ errorCode: 0, lowWatermark: Math.max(offset, 0) }));
+    case 'restore':
+      return question.items.map(() => ({ errorCode: 0, errorMessage: null, endOffset: 0, isReplicated: true }));
     case 'producers':
       return question.items.map(() => ({ errorCode: 0, producers: [] }));
     case 'logSizes':

@@ -7,6 +7,7 @@ millrace.delayed.delivery | BOOLEAN | false | | medium | cluster-wide | Whether 
 millrace.delayed.max.ms | LONG | 604800000 | [0,...,3153600000000] | medium | cluster-wide | The longest delay that a record's headers may ask for. Retention and compaction stop at the oldest record that waits.
 millrace.delayed.max.records | INT | 1000000 | [0,...,10000000] | medium | cluster-wide | How many records may wait in one partition; more are refused. Each takes up to 80 bytes of memory on every replica.
 millrace.remote.compacted | BOOLEAN | false | | medium | cluster-wide | Whether a compacted topic may be tiered. Tombstones then stay, and segments that have left the disk are not cleaned again. Apache Kafka's brokers cannot serve such a topic.
+millrace.restore.source | STRING | | | low | cluster-wide | Set by millrace backup restore while it fills the topic, and removed at its end. Meanwhile producers and consumers get errors after which they try again.
 millrace.retry.pauses.ms | LIST | | pauses | medium | cluster-wide | Makes the topic a retry topic: a record that is sent to it for the nth time comes back after the nth of these pauses, which are separated by commas.
 millrace.schema.payload.validation | BOOLEAN | false | | medium | cluster-wide | Whether the keys and values that confluent.key.schema.validation and confluent.value.schema.validation check must also fit the schema that they name.
 `;

@@ -1,6 +1,7 @@
 /** Compares every check, in every version, with the permissions that its row names, which docs/apis.md has. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { zeroUuid } from '../../../../../engine/base/brands.ts';
 import type { Api } from '../../../../../engine/broker/api.ts';
 import { brokerApis } from '../../../../../engine/broker/handlers/table.ts';
 import { decidedApis } from '../../../../../engine/controller/api-calls.ts';
@@ -9,6 +10,7 @@ import { hasErrorCode } from '../../../../../engine/metrics/error-codes.ts';
 import { apiRow } from '../../../../../engine/protocol/api-table.ts';
 import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
 import { Reader } from '../../../../../engine/protocol/reader.ts';
+import { restoredTopicField } from '../../../../../engine/protocol/restore-fields.ts';
 import { Writer } from '../../../../../engine/protocol/writer.ts';
 import type { Access } from '../../../../../engine/security/access.ts';
 import { type Authorisation, unchecked } from '../../../../../engine/security/checks/authorisation.ts';
@@ -72,11 +74,14 @@ const configResources = [2, 4, 32].map((resourceType) => ({
   resources: [{ resourceType, resourceName: 'x', configs }],
 }));
 
+const restored = restoredTopicField({ topicId: zeroUuid, leaderEpoch: 1, nextProducerId: 1n });
+const toRestore = { topics: [{ name: 'x', unknownTaggedFields: restored }] };
+
 /** Values that the generated samples lack. */
 const variants: Readonly<Record<number, readonly object[]>> = {
   [apiKey.FindCoordinator]: [{ keyType: 0 }, { keyType: 1 }, { keyType: 2 }],
   [apiKey.InitProducerId]: [{}, { transactionalId: null }],
-  [apiKey.CreateTopics]: [{}, { topics: [{ name: 'x', configs }] }],
+  [apiKey.CreateTopics]: [{}, { topics: [{ name: 'x', configs }] }, toRestore],
   [apiKey.AlterConfigs]: configResources,
   [apiKey.IncrementalAlterConfigs]: configResources,
 };
@@ -96,6 +101,8 @@ async function askedBy(key: number, check: AnyCheck): Promise<ReadonlySet<string
       (variants[key] ?? [{}]).map((more) => [each, more] as const),
     )) {
       if (version === 0 && 'keyType' in more && more.keyType !== 0) continue;
+      // Tagged fields begin with version 5 of CreateTopics.
+      if (version < 5 && more === toRestore) continue;
       for (const mercy of [0, 3, 7, 10]) {
         const access = new AskedAccess(version, mercy);
         const checked = check(await sampleOf(key, 'Request', version, style, more), {

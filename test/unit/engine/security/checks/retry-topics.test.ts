@@ -18,7 +18,9 @@ function denying(denied: string): CheckContext {
 
 /** How many entries go on to the controller, and the refusals. */
 function created(value: string | null, denied: string) {
-  const request = { topics: [{ name: 'retries', configs: naming(value) }] } as unknown as CreateTopicsRequest;
+  const request = {
+    topics: [{ name: 'retries', configs: naming(value), unknownTaggedFields: [] }],
+  } as unknown as CreateTopicsRequest;
   const checked = checkCreateTopics(request, denying(denied));
   assert.ok('request' in checked);
   return [checked.request.topics.length, checked.complete!({}).topics!.map((one) => [one.errorCode, one.errorMessage])];

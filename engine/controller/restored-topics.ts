@@ -1,0 +1,50 @@
+/** What a topic that is created for a restore takes over from its backup (docs/decisions/0047). */
+import { type TopicId, zeroUuid } from '../base/brands.ts';
+import { restoreKey } from '../base/restore.ts';
+import { recordKey } from '../metadata/metadata-record.ts';
+import { errorCode } from '../protocol/errors.ts';
+import type { CreatableTopic } from '../protocol/generated/create-topics-request.js';
+import { ProtocolError } from '../protocol/protocol-error.ts';
+import type { MetadataRecord } from '../protocol/record-frame.ts';
+import { type RestoredTopic, readRestoredTopic } from '../protocol/restore-fields.ts';
+import { metadataTopicId } from '../protocol/uuid.ts';
+import { type ApiError, apiError } from './api-error.ts';
+import type { DecisionContext } from './decision.ts';
+
+/** Both leave half of their range to the cluster. */
+const mostLeaderEpoch = 2 ** 30;
+const mostProducerId = 2n ** 62n;
+
+/** Null for an ordinary topic. `topicCount`: how many topics the request has. */
+export function restoredTopic(topic: CreatableTopic, topicCount: number): RestoredTopic | ApiError | null {
+  const refuse = (why: string) => apiError(errorCode.INVALID_REQUEST, `The topic cannot be restored: ${why}.`);
+  let restored: RestoredTopic | null;
+  try {
+    restored = readRestoredTopic(topic.unknownTaggedFields);
+  } catch (error) {
+    if (error instanceof ProtocolError) return refuse(error.message);
+    throw error;
+  }
+  if (restored === null) return null;
+  const { leaderEpoch, nextProducerId } = restored;
+  // The topics of one request are decided on the same image, so two could get one id.
+  if (topicCount > 1) return refuse('the request has other topics too');
+  if (!topic.configs.some(({ name, value }) => name === restoreKey && value)) return refuse(`it has no ${restoreKey}`);
+  if (leaderEpoch < 0 || leaderEpoch > mostLeaderEpoch) return refuse(`leader epoch ${leaderEpoch} is out of range`);
+  return nextProducerId > mostProducerId ? refuse(`producer id ${nextProducerId} is out of range`) : restored;
+}
+
+/**
+ * The wanted id, if it is free. A broker that is away may still have the logs of a deleted topic with that id, and
+ * would take them for those of the new one.
+ */
+export function keptTopicId({ image }: DecisionContext, { topicId }: RestoredTopic): TopicId | null {
+  if (topicId === zeroUuid || topicId === metadataTopicId || image.topicById(topicId) !== undefined) return null;
+  return [...image.brokers()].some(([, broker]) => broker.fenced) ? null : topicId;
+}
+
+/** Skips the producer ids that restored batches may have. */
+export function producerIdRecords({ image }: DecisionContext, { nextProducerId }: RestoredTopic): MetadataRecord[] {
+  if (nextProducerId <= (image.producerIds()?.nextProducerId ?? 0n)) return [];
+  return [{ apiKey: recordKey.producerIds, version: 0, message: { brokerId: -1, brokerEpoch: -1n, nextProducerId } }];
+}

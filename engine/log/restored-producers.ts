@@ -1,0 +1,28 @@
+/**
+ * A log forgets the producers of restored records where those records end. A producer that lives now may have the same
+ * id, and its first batches would be taken for duplicates. The step of the leader epoch tells the place.
+ */
+import { restoreEpochStep } from '../base/restore.ts';
+import type { EpochStart } from './epoch-checkpoint.ts';
+import type { LogState } from './log-state.ts';
+
+function followsRestore(entries: readonly EpochStart[], index: number): boolean {
+  return index > 0 && entries[index].epoch - entries[index - 1].epoch >= restoreEpochStep;
+}
+
+/** `offset` is the end of the log. */
+export function beginEpoch(state: LogState, epoch: number, offset: number): void {
+  state.epochs.assign(epoch, offset);
+  const entries = state.epochs.entries();
+  if (followsRestore(entries, entries.length - 1) && entries.at(-1)!.startOffset === offset) forgetRestored(state);
+}
+
+export function endsOfRestores(state: LogState): number[] {
+  const entries = state.epochs.entries();
+  return entries.filter((_, index) => followsRestore(entries, index)).map(({ startOffset }) => startOffset);
+}
+
+/** Open transactions stay: the restore may not have come to their markers yet. */
+export function forgetRestored(state: LogState): void {
+  state.producers.removeExpired(Number.POSITIVE_INFINITY, 0);
+}

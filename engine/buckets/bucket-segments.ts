@@ -67,8 +67,10 @@ export abstract class BucketSegments implements SegmentStore {
     if (isBorrowed) return;
     this.aiven.forget(stem);
     // The object that was written last goes first, so that half a segment never looks whole.
-    const names = Object.values<string>(endings[layout]);
-    for (const ending of layout === 'aiven' ? names.reverse() : names) await this.objects.delete(stem + ending, signal);
+    const keys = Object.values<string>(endings[layout]).map((ending) => stem + ending);
+    if (layout === 'aiven') keys.reverse();
+    await this.removeUploads(stem, keys[0], signal);
+    for (const key of keys) await this.objects.delete(key, signal);
   }
 
   async *list(partition: PartitionName | null, signal?: StopSignal): AsyncIterable<SegmentObject> {
@@ -95,6 +97,19 @@ export abstract class BucketSegments implements SegmentStore {
 
   isBorrowed(segment: StoredSegment): boolean {
     return this.locate(segment).isBorrowed;
+  }
+
+  /** A crash during the copy leaves an unfinished upload, and a segment without its last object. */
+  private async removeUploads(stem: string, lastKey: string, signal: StopSignal | undefined): Promise<void> {
+    try {
+      if ((await this.objects.head(lastKey, signal)) !== null) return;
+      for await (const upload of this.objects.unfinishedUploads(`${stem}.`, signal)) {
+        await this.objects.abortUpload(upload, signal);
+      }
+    } catch (error) {
+      // Listing uploads is a permission of its own, and not every server can do it. The deletion does not need it.
+      if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'refused')) throw error;
+    }
   }
 
   /** The stem is a key without its ending. */

@@ -9,8 +9,8 @@ const cache = resolve(import.meta.dirname, '../../../.cache/java-jars');
 const installTimeoutMs = 600_000;
 
 /**
- * The class path (`<directory>/*`) with the artifacts (`group:artifact:version`) and their dependencies; null if the
- * test is skipped.
+ * The class path (`<directory>/*`) with the artifacts (`group:artifact:version[:classifier]`) and their dependencies;
+ * null if the test is skipped.
  */
 export function requireJars(t: Skippable, name: string, artifacts: readonly string[]): string | null {
   const jars = join(cache, name);
@@ -30,8 +30,9 @@ function install(mvn: string, jars: string, artifacts: readonly string[]): void 
   const partial = mkdtempSync(`${jars}.`);
   try {
     const dependencies = artifacts.map((artifact) => {
-      const [group, id, version] = artifact.split(':');
-      return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version></dependency>`;
+      const [group, id, version, classifier] = artifact.split(':');
+      const kind = classifier === undefined ? '' : `<classifier>${classifier}</classifier>`;
+      return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version>${kind}</dependency>`;
     });
     const head =
       '<modelVersion>4.0.0</modelVersion><groupId>millrace</groupId><artifactId>jars</artifactId><version>1</version>';

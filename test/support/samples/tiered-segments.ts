@@ -1,9 +1,10 @@
 /** Segments for the stores of engine/buckets, which do not look into their bytes. */
+import assert from 'node:assert/strict';
 import { createCipheriv, createHash, generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Body, readAll } from '../../../engine/base/object-store.ts';
-import type { SegmentDescription } from '../../../engine/base/segment-store.ts';
+import type { SegmentDescription, SegmentStore } from '../../../engine/base/segment-store.ts';
 
 /** Bytes that depend only on the seed and do not compress. */
 export function noise(sizeBytes: number, seed = 'noise'): Buffer {
@@ -49,6 +50,26 @@ export function sampleSegment(seed: string, sizeBytes: number, changes: Partial<
     transaction: noise(34, `${seed} transaction`) as Buffer | null,
   };
   return { segment, content };
+}
+
+export type Sample = ReturnType<typeof sampleSegment>;
+
+/** Without a transaction index, and with empty indexes of offsets and times, as a short segment has them. */
+export function bareSegment(seed: string, sizeBytes: number): Sample {
+  const { segment, content } = sampleSegment(seed, sizeBytes);
+  return { segment, content: { ...content, offset: Buffer.alloc(0), time: Buffer.alloc(0), transaction: null } };
+}
+
+/** The store gives back the log, a range in its middle, and each index. */
+export async function assertStored(store: SegmentStore, { segment, content }: Sample): Promise<void> {
+  for (const [startBytes, endBytes] of [[0], [segment.sizeBytes >> 1, segment.sizeBytes - 1]]) {
+    const read = await bytesOf(store.fetch(segment, { startBytes, endBytes }));
+    assert.ok(read.equals(content.log.subarray(startBytes, endBytes)), `the log from ${startBytes}`);
+  }
+  for (const kind of ['offset', 'time', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const) {
+    const index = await store.fetchIndex(segment, kind);
+    assert.deepEqual(index && Buffer.from(index), content[kind], kind);
+  }
 }
 
 /** Writes a new RSA key pair, and returns the keys of Aiven's plugin that name its files. */

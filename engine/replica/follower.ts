@@ -189,6 +189,8 @@ export class FollowedPartition implements FollowedLog {
         else if (!partition.logConfig.isTiered) later('remote.storage.enable is false for the topic');
         else {
           const beginning = { ...found, logStartOffset };
+          const fields = { partition: partition.name, logStartOffset, offset: found.localLogStartOffset };
+          partition.host.logger.info(fields, 'a log begins behind the tier');
           this.change(found.localLogStartOffset, (finished) => partition.log.beginWith(beginning, finished), done);
         }
       });

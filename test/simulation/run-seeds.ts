@@ -2,6 +2,7 @@ import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { faultKinds } from './faults/kinds.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
+import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
 import { sharePaths } from './workload/queues.ts';
 
@@ -9,7 +10,7 @@ import { sharePaths } from './workload/queues.ts';
 const seedsThatShowAll = 100;
 
 /** Each kind has its own runs for the same seeds. */
-export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays' | 'withShares'>;
+export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier'>;
 
 export interface SeedsResult {
   readonly runs: number;
@@ -54,7 +55,8 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({ withData, withTransactions, withDelays, withShares }: SeedKind): string[] {
+function namesToBeSeen({ withData, withTransactions, withDelays, withShares, withTier }: SeedKind): string[] {
+  if (withTier === true) return [...tierPaths];
   if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : courseFaults)];
@@ -81,6 +83,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

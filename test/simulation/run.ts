@@ -10,6 +10,7 @@ import type { SimulationResult } from './simulate.ts';
  * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
  * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
+ * With `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails.
  */
 const { values } = parseArgs({
   options: {
@@ -24,6 +25,7 @@ const { values } = parseArgs({
     data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
     shares: { type: 'boolean', default: false },
+    tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
   },
@@ -54,7 +56,7 @@ async function shrunk(result: SimulationResult): Promise<void> {
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData = values.data || values.groups || values.delays || values.shares;
+const withData = values.data || values.groups || values.delays || values.shares || values.tiered;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
@@ -64,6 +66,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withTransactions: values.transactions,
   withDelays: values.delays,
   withShares: values.shares,
+  withTier: values.tiered,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

@@ -9,6 +9,7 @@ import { Course } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { beginFault } from './faults/kinds.ts';
 import { drawPlan, type Fault } from './faults/plan.ts';
+import { Tiering, tieredConfigs, withTiering } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
@@ -57,6 +58,8 @@ export interface SimulationOptions {
   readonly withDelays?: boolean;
   /** With `withData`: a share group works the records off. */
   readonly withShares?: boolean;
+  /** With `withData`, beside any of the above: the data topic is tiered, to a bucket that fails. */
+  readonly withTier?: boolean;
 }
 
 export interface SimulationResult {
@@ -65,6 +68,7 @@ export interface SimulationResult {
   readonly withTransactions: boolean;
   readonly withDelays: boolean;
   readonly withShares: boolean;
+  readonly withTier: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -112,6 +116,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withTransactions: options.withTransactions === true,
     withDelays: options.withDelays === true,
     withShares: options.withShares === true,
+    withTier: options.withTier === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -142,12 +147,14 @@ class Simulation {
   readonly #groups: Groups;
   readonly #transactions: Transactions;
   readonly #voterChanges: VoterChanges;
+  readonly #tiering: Tiering | undefined;
 
   constructor(world: World, options: SimulationOptions) {
     this.#world = world;
     this.#options = options;
     const isOfStreams = options.withData === true && options.seed >= firstStreamsSeed;
-    const setup = isOfStreams ? drawStreamsSetup(world.chance()) : setupFrom(world.chance(), options);
+    const drawn = isOfStreams ? drawStreamsSetup(world.chance()) : setupFrom(world.chance(), options);
+    const setup = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     this.plan = drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
@@ -164,6 +171,11 @@ class Simulation {
     this.#voterChanges = new VoterChanges(this.cluster, world.chance());
     this.#groups = new Groups(this.cluster, this.#client);
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
+    if (options.withTier !== true) return;
+    // A power cut loses acknowledged records if another replica is down at the same time.
+    const mayKill = this.plan.every(({ kind }) => kind !== 'power cut');
+    this.#tiering = new Tiering(this.cluster, this.#client, world.chance(), mayKill);
+    world.tier = this.#tiering.world;
   }
 
   async run(): Promise<void> {
@@ -177,6 +189,8 @@ class Simulation {
     this.#scheduleLeaderMoves();
     this.#groups.start();
     this.#transactions.start();
+    const isPlain = this.#options.withShares !== true && this.#records instanceof Records;
+    this.#tiering?.start(isPlain ? (this.#records as Records) : null, this.#options.withDelays !== true);
     const look = (): void => cluster.look();
     await scheduler.run(cluster.setup.faultsMs, look);
     trace.note('calm from here on');
@@ -201,6 +215,7 @@ class Simulation {
     if (isUsable() && records !== null) await this.#readAgain(records, look);
     if (isUsable() && cluster.setup.transactions > 0) await this.#readTransactions(look);
     this.#finish(isUsable());
+    await this.#tiering?.finish(look);
   }
 
   async #readAgain(records: Records | DelayedRecords, look: () => void): Promise<void> {
@@ -296,7 +311,7 @@ class Simulation {
       numPartitions: setup.dataPartitions,
       replicationFactor,
       assignments: [],
-      configs: [...configs(setup.dataSegmentBytes), ...(this.#options.withDelays === true ? delayedConfigs : [])],
+      configs: [...configs(setup.dataSegmentBytes), ...(this.#options.withDelays === true ? delayedConfigs : []), ...(this.#tiering === undefined ? [] : tieredConfigs)],
     };
     const topics = [wanted, uncleanWanted];
     const compacted = [

@@ -228,6 +228,7 @@ export class SimulatedNode {
       disk,
       quorum,
       properties: this.#setup.properties,
+      tier: this.#world.tier,
       connect: (host, port, events, connected) =>
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
       forward: (message, answered) => wire.toController.forward(message, answered),

@@ -19,6 +19,8 @@ import type { ForwardMessage } from '../../../engine/threads/messages.ts';
 import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
 import { jobsOver } from '../../support/worlds/cleaning-jobs.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from '../../support/worlds/shard-surroundings.ts';
+import { startTier } from '../tier/tier-part.ts';
+import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';
 import { installWaits } from '../world/waits.ts';
 import type { QuorumPart } from './quorum-part.ts';
@@ -40,6 +42,7 @@ export interface ShardEnvironment {
   readonly disk: Disk;
   readonly quorum: QuorumPart;
   readonly properties: ReadonlyMap<string, string>;
+  readonly tier: TierWorld | undefined;
   connect(host: string, port: number, events: TransportEvents, connected: () => void): Transport;
   /** A request that the shard passes on to the active controller. */
   forward(message: ForwardMessage, answered: (body: Uint8Array | null) => void): void;
@@ -159,7 +162,7 @@ export class ShardPart {
   }
 
   #makeShard(): Shard {
-    const { nodeId, clock, random, logger, disk, properties, connect, forward, failed } = this.#environment;
+    const { nodeId, clock, random, logger, disk, properties, connect, forward, failed, tier } = this.#environment;
     const defer = (run: () => void): void => void clock.schedule(turnMs, run);
     const arena = {
       ...arenaLimitsFor(1, 2 ** 30),
@@ -193,6 +196,7 @@ export class ShardPart {
       directories: [{ disk, isClean: false, logs: new Int32Array(this.#directory.logsWord) }],
       fatal: failed,
       connect,
+      ...(tier && { tier: startTier(tier, this.#environment, start.properties) }),
     });
   }
 }

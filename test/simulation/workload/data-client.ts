@@ -1,3 +1,4 @@
+import { encodeDeleteRecordsRequest } from '../../../engine/protocol/generated/delete-records-request.js';
 import { encodeFetchRequest } from '../../../engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '../../../engine/protocol/generated/fetch-response.js';
 import { encodeProduceRequest } from '../../../engine/protocol/generated/produce-request.js';
@@ -80,6 +81,13 @@ export class DataClient {
       const { errorCode, highWatermark, records } = data;
       answered({ errorCode, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
     });
+  }
+
+  deleteRecords(to: number, name: string, partitionIndex: number, offset: number): void {
+    const writer = new Writer();
+    const topics = [{ name, partitions: [{ partitionIndex, offset: BigInt(offset) }] }];
+    encodeDeleteRecordsRequest(writer, { topics, timeoutMs: 100 }, 2);
+    this.#client(to).send(21, 2, writer.toBytes(), produceTimeoutMs, () => {});
   }
 
   #client(to: number): RpcClient {

@@ -22,6 +22,8 @@ interface PartitionModel {
   /** What a consumer was given, by offset. */
   readonly read: Map<number, string>;
   nextRead: number;
+  /** DeleteRecords was asked for up to here. */
+  deletedBelow: number;
   isReading: boolean;
   /** Of the last fetch; null: it was not answered. */
   lastError: number | null;
@@ -62,6 +64,7 @@ export class Records {
         acknowledged: new Map(),
         read: new Map(),
         nextRead: 0,
+        deletedBelow: 0,
         isReading: false,
         lastError: 0,
         nextSequence: 0,
@@ -171,9 +174,17 @@ export class Records {
     }
   }
 
+  /** Asks to delete some records that were read. Whatever the answer, they are not missed any more. */
+  deleteOldest(): void {
+    const index = this.#random.below(this.#partitions.length);
+    const model = this.#partitions[index]!;
+    model.deletedBelow += this.#random.below(1 + ((model.nextRead - model.deletedBelow) >> 1));
+    this.#client.deleteRecords(this.#leaders.of(index), dataTopic, index, model.deletedBelow);
+  }
+
   /** Reads everything once more, from the start. */
   rereadAll(): void {
-    for (const model of this.#partitions) model.nextRead = 0;
+    for (const model of this.#partitions) model.nextRead = model.deletedBelow;
     for (const model of this.#partitions) model.read.clear();
   }
 
@@ -198,9 +209,9 @@ export class Records {
 
   /** After all was read again: every acknowledged record was there, none twice. */
   check(): void {
-    for (const [index, { acknowledged, read }] of this.#partitions.entries()) {
+    for (const [index, { acknowledged, read, deletedBelow }] of this.#partitions.entries()) {
       for (const [offset, value] of acknowledged) {
-        if (read.get(offset) === value) continue;
+        if (offset < deletedBelow || read.get(offset) === value) continue;
         throw new InvariantViolated(
           invariant,
           `${value} at ${offset} of ${index} is lost: ${read.get(offset)} is there`,

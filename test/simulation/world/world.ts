@@ -5,6 +5,7 @@ import { Checkers } from '../checkers/all.ts';
 import { LeaderWatch } from '../cluster/leader-watch.ts';
 import { PartitionWatch } from '../cluster/partition-watch.ts';
 import { Coverage } from '../coverage.ts';
+import type { TierWorld } from '../tier/tier-world.ts';
 import { dataTopic } from '../workload/records.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace } from './trace.ts';
@@ -23,6 +24,8 @@ export class World {
   failure: unknown = null;
   /** No fault comes any more: what ends is started again. */
   isCalm = false;
+  /** Only in runs with tiered storage. */
+  tier: TierWorld | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -53,6 +56,9 @@ export class World {
 /** Rare paths that a node's log tells of. */
 const pathsByMessage: Readonly<Record<string, string>> = {
   'a log was cut to the point where it agrees with its leader': 'a replica is truncated',
+  'a segment was tiered': 'a segment is tiered',
+  'segments were deleted from the tier': 'segments are deleted from the tier',
+  'a log begins behind the tier': 'a follower begins behind the tier',
   'groups are loaded': 'a coordinator has read its groups',
   'a member gave no sign of life': 'a member times out',
   'a log was cleaned': 'offsets are compacted',

@@ -1,0 +1,45 @@
+import type { Clock } from '../../../engine/base/clock.ts';
+import type { Disk } from '../../../engine/base/disk.ts';
+import type { Logger } from '../../../engine/base/logger.ts';
+import type { ByteStream } from '../../../engine/base/object-store.ts';
+import type { Random } from '../../../engine/base/random.ts';
+import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
+import { Link, type LinkMessage } from '../../../engine/remote/link.ts';
+import { Tier } from '../../../engine/remote/tier.ts';
+import { ShardTier, type ShardTierParts } from '../../../engine/shard/remote/shard-tier.ts';
+import { answered } from '../../support/worlds/log-fixture.ts';
+import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
+import type { TierWorld } from './tier-world.ts';
+
+const messageMs = 0.05;
+
+export interface TierPartEnvironment {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly disk: Disk;
+}
+
+/** Starts the remote thread of a node, and returns what makes its shard's side. */
+export function startTier(
+  world: TierWorld,
+  { nodeId, clock, random, logger, disk }: TierPartEnvironment,
+  properties: ReadonlyMap<string, string>,
+): (parts: ShardTierParts) => ShardTier {
+  const sendTo = (other: () => Link) => (message: LinkMessage) => {
+    const copy = structuredClone(message);
+    clock.schedule(messageMs, () => other().receive(copy));
+  };
+  const ofShard: Link = new Link('shard', sendTo(() => ofThread));
+  const ofThread: Link = new Link('thread', sendTo(() => ofShard));
+  async function* readSegment({ path, sizeBytes }: { path: string; sizeBytes: number }): ByteStream {
+    yield (await answered<Uint8Array>((done) => disk.readFile(path, 1 << 24, done))).subarray(0, sizeBytes);
+  }
+  const { checksum, compression } = codecsOfShard();
+  const store = world.storeOf(nodeId, clock);
+  const topic = world.topicOf(nodeId, clock);
+  const environment = { clock, random, logger, store, topic, readSegment, checksum, compression };
+  new Tier(parseBrokerConfig(properties), [ofThread], environment).start();
+  return (parts) => new ShardTier(parts, ofShard);
+}

@@ -1,0 +1,145 @@
+import type { Clock } from '../../../engine/base/clock.ts';
+import type { StoreFailure } from '../../../engine/base/object-store.ts';
+import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
+import { Catalogue } from '../../../engine/remote/catalogue.ts';
+import { decodeRemoteEvent } from '../../../engine/remote/metadata-records.ts';
+import type { MetadataTopic } from '../../../engine/remote/metadata-topic.ts';
+import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { type BucketCall, type BucketFault, MemoryBucket } from '../../support/worlds/memory-bucket.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+
+const failures: readonly StoreFailure[] = ['forbidden', 'full', 'throttled', 'unreachable'];
+const restartMs = 700;
+/** A read of the topic that finds nothing waits this long. */
+const pollMs = 50;
+
+interface TopicPartition {
+  startOffset: number;
+  readonly values: Uint8Array[];
+}
+
+/**
+ * The bucket and `__remote_log_metadata`, which all nodes share. Each call takes time, may fail before or after it has
+ * its effect, and may be the last thing that its node does.
+ */
+export class TierWorld {
+  readonly bucket = new MemoryBucket();
+  /** Faults go on although the rest of the world is calm. */
+  isStillFaulty = false;
+  private readonly cluster: Cluster;
+  private readonly random: SeededRandom;
+  private readonly mayKill: boolean;
+  private readonly spreadMs: number;
+  private readonly faultOneIn: number;
+  private readonly killOneIn: number;
+  private goneUntilMs = 0;
+  private partitions: TopicPartition[] = [];
+
+  constructor(cluster: Cluster, random: SeededRandom, mayKill: boolean) {
+    this.cluster = cluster;
+    this.random = random;
+    this.mayKill = mayKill;
+    this.spreadMs = [2, 20, 80][random.below(3)]!;
+    this.faultOneIn = [8, 30, 200][random.below(3)]!;
+    this.killOneIn = [40, 150, 1000][random.below(3)]!;
+  }
+
+  /** What a node would know that reads the topic now. */
+  catalogue(): Catalogue {
+    const catalogue = new Catalogue();
+    for (const { startOffset, values } of this.partitions) {
+      for (let at = startOffset; at < values.length; at++) catalogue.replay(decodeRemoteEvent(values[at]!), at);
+    }
+    return catalogue;
+  }
+
+  /** `clock` belongs to one life of the node, so calls of a dead process never end. */
+  storeOf(nodeId: number, clock: Clock): SegmentStore {
+    const bucket = Object.assign(new MemoryBucket(() => clock.wallMs()), { contents: this.bucket.contents });
+    bucket.pieceBytes = 300;
+    bucket.fault = async (call) => {
+      await this.step(nodeId, clock);
+      const fault = this.bucketFault(call);
+      if (fault !== null) this.cluster.world.coverage.count(`the bucket fails: ${fault}`);
+      return fault;
+    };
+    return new AivenLayout(bucket, { chunkBytes: 1024 });
+  }
+
+  topicOf(nodeId: number, clock: Clock): MetadataTopic {
+    const call = async <T>(act: () => T, isStep = false): Promise<T> => {
+      await (isStep ? this.step(nodeId, clock) : this.wait(clock, this.random.below(this.spreadMs)));
+      if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('the topic has no leader');
+      const result = act();
+      await (isStep ? this.step(nodeId, clock) : this.wait(clock, this.random.below(this.spreadMs)));
+      if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('an answer of the topic was lost');
+      return result;
+    };
+    const recordsFrom = (positions: readonly number[]) =>
+      this.partitions.flatMap(({ startOffset, values }, partition) => {
+        const from = positions[partition]!;
+        if (from < startOffset || from > values.length) throw new Error(`offset ${from} is out of range`);
+        return values.slice(from).map((value, index) => ({ partition, offset: from + index, value }));
+      });
+    return {
+      partitionCount: () => call(() => this.partitions.length),
+      create: ({ partitionCount: length }) =>
+        call(() => {
+          if (this.partitions.length === 0) this.partitions = Array.from({ length }, () => ({ startOffset: 0, values: [] }));
+        }),
+      offsets: (partitions, at) =>
+        call(() =>
+          partitions.map((each) => this.partitions[each]!).map((p) => (at === 'latest' ? p.values.length : p.startOffset)),
+        ),
+      read: async (positions) => {
+        if (recordsFrom(positions).length === 0) await this.wait(clock, pollMs);
+        return call(() => recordsFrom(positions));
+      },
+      append: (partition, values) => call(() => this.partitions[partition]!.values.push(...values) - 1, true),
+      deleteBefore: (partition, offset) =>
+        call(() => {
+          const trimmed = this.partitions[partition]!;
+          trimmed.startOffset = Math.max(trimmed.startOffset, offset);
+        }, true),
+      committedImageOffset: () =>
+        call(() => {
+          if (this.cluster.leader === undefined) throw new Error('there is no active controller');
+          return Math.max(...this.cluster.nodes.map(({ quorum }) => quorum?.image.committed.offset ?? -1));
+        }),
+    };
+  }
+
+  private get isFaulty(): boolean {
+    return !this.cluster.world.isCalm || this.isStillFaulty;
+  }
+
+  private wait(clock: Clock, delayMs: number): Promise<void> {
+    return new Promise((resolve) => clock.schedule(delayMs, resolve));
+  }
+
+  /** Takes some time, and the node may die within it. */
+  private step(nodeId: number, clock: Clock): Promise<void> {
+    const { scheduler, coverage, trace } = this.cluster.world;
+    if (this.isFaulty && this.mayKill && this.random.oneIn(this.killOneIn)) {
+      const node = this.cluster.node(nodeId);
+      coverage.count('a node dies at a step of the tier');
+      trace.note(`${nodeId}: is killed at a step of the tier`);
+      scheduler.after(0, () => node.kill());
+      scheduler.after(this.random.below(3 * restartMs), () => node.start());
+    }
+    const isSlow = this.isFaulty && this.random.oneIn(10 * this.faultOneIn);
+    return this.wait(clock, 0.1 + this.random.below(isSlow ? 4000 : this.spreadMs));
+  }
+
+  private bucketFault(call: BucketCall): BucketFault {
+    const { random } = this;
+    const { nowMs } = this.cluster.world.scheduler;
+    if (!this.isFaulty) return null;
+    if (random.oneIn(20 * this.faultOneIn)) this.goneUntilMs = nowMs + random.below(2000);
+    if (nowMs < this.goneUntilMs) return 'unreachable';
+    if (!random.oneIn(this.faultOneIn)) return null;
+    if (call === 'put' && random.oneIn(3)) return 'forget';
+    return random.oneIn(2) ? 'lost-answer' : failures[random.below(failures.length)]!;
+  }
+}

@@ -11,6 +11,8 @@ import { SystemRandom } from '../engine/io/random.ts';
 import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
 import { Tier } from '../engine/remote/tier.ts';
 import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
+import { checksum } from '../native-bindings/checksum.ts';
+import { compression } from '../native-bindings/compression.ts';
 import { openRemoteLink } from './remote-channel.ts';
 import { remoteConnection } from './remote-connection.ts';
 
@@ -23,6 +25,8 @@ try {
   const links = Array.from({ length: task.shards }, (_, shard) => openRemoteLink(task.directories, shard));
   const tier = new Tier(parseBrokerConfig(task.properties), links, {
     clock: systemClock,
+    checksum,
+    compression,
     random: new SystemRandom(),
     logger: createLogger({ thread: 'remote', level: task.logLevel }),
     store: openSegmentStore(task.properties),

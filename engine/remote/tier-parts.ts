@@ -4,6 +4,7 @@ import type { Logger } from '../base/logger.ts';
 import type { ByteStream } from '../base/object-store.ts';
 import type { Random } from '../base/random.ts';
 import type { SegmentStore } from '../base/segment-store.ts';
+import type { RecordCodecs } from '../log/offset-lookup.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { Counts } from './counts.ts';
@@ -13,7 +14,7 @@ import type { TieredPartition } from './segment-metadata.ts';
 import type { TierMetadata } from './tier-metadata.ts';
 
 /** The world around the remote thread, injected. */
-export interface TierEnvironment {
+export interface TierEnvironment extends RecordCodecs {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -7,6 +7,7 @@ import { Counts } from './counts.ts';
 import { Health } from './health.ts';
 import { type Link, LinkError } from './link.ts';
 import { type MetadataSettings, metadataSettings } from './metadata-settings.ts';
+import { TierReads } from './read/serve-reads.ts';
 import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
 import { partitionKey, type TieredPartition } from './segment-metadata.ts';
@@ -55,7 +56,9 @@ export class Tier {
     const looks = new Slots(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
     this.workers = { remover, looks, copier: new Copier(this.parts, remover), trimmer: new Trimmer(this.parts) };
     this.sweeper = new Sweeper(this.parts, remover);
+    const reads = new TierReads(this.parts);
     for (const link of links) {
+      reads.serve(link);
       link.onConnected = () => this.surveyIn(0);
       link.serve(services.somethingChanged, (_, reply) => {
         this.surveyIn(gatherMs);

@@ -6,6 +6,7 @@ import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { CheckpointFiles, DeadLetterSink } from '../replica/host.ts';
 import { ShardReplicas } from '../replica/shard-replicas.ts';
+import type { ReplicaTier } from '../replica/tier.ts';
 import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { moveBounds } from './partitions/move-bounds.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
@@ -22,6 +23,8 @@ export interface ReplicaParts {
   readonly replication: ShardReplication;
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
+  /** It is made after the replicas. */
+  readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
   /** Has appends submitted at the end of this turn. */
   readonly needsSubmit: (submittable: { submit(): void }) => void;
@@ -60,6 +63,9 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       clientLog,
       jobs,
       deadLetters: parts.deadLetters,
+      get tier() {
+        return parts.tier();
+      },
       settingsOf: (row) => config.topicSettings(row),
       needsSubmit: parts.needsSubmit,
       fileDeleteDelayMs: () => config.number('log.segment.delete.delay.ms'),

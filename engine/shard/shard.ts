@@ -323,6 +323,7 @@ export class Shard {
     return shardReplicas({
       ...{ start, environment, metadata, config, metrics, replication, checkpoints },
       cluster: () => this.cluster,
+      tier: () => this.tier?.reads,
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
       needsSubmit: (submittable) => {
         this.dirty.push(submittable);

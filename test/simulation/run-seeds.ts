@@ -10,7 +10,10 @@ import { sharePaths } from './workload/queues.ts';
 const seedsThatShowAll = 100;
 
 /** Each kind has its own runs for the same seeds. */
-export type SeedKind = Pick<SimulationOptions, 'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier'>;
+export type SeedKind = Pick<
+  SimulationOptions,
+  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier'
+>;
 
 export interface SeedsResult {
   readonly runs: number;

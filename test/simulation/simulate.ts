@@ -4,12 +4,19 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 import { areReplicasEven, checkReplicas } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { drawSetup, drawStreamsSetup, drawTransactionSetup, firstStreamsSeed, type Setup } from './cluster/setup.ts';
+import {
+  drawSetup,
+  drawStreamsSetup,
+  drawTransactionSetup,
+  firstStreamsSeed,
+  type Setup,
+  withTiering,
+} from './cluster/setup.ts';
 import { Course } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { beginFault } from './faults/kinds.ts';
 import { drawPlan, type Fault } from './faults/plan.ts';
-import { Tiering, tieredConfigs, withTiering } from './tier/tiering.ts';
+import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
@@ -311,7 +318,11 @@ class Simulation {
       numPartitions: setup.dataPartitions,
       replicationFactor,
       assignments: [],
-      configs: [...configs(setup.dataSegmentBytes), ...(this.#options.withDelays === true ? delayedConfigs : []), ...(this.#tiering === undefined ? [] : tieredConfigs)],
+      configs: [
+        ...configs(setup.dataSegmentBytes),
+        ...(this.#options.withDelays === true ? delayedConfigs : []),
+        ...(this.#tiering === undefined ? [] : tieredConfigs),
+      ],
     };
     const topics = [wanted, uncleanWanted];
     const compacted = [

@@ -37,7 +37,7 @@ export interface ReadPage {
 /**
  * - `absent`: the tier has no segment with this offset.
  * - `loading`: `__remote_log_metadata` is not read yet.
- * - `busy`: remote.log.reader.max.pending.tasks reads wait already.
+ * - `busy`: remote.log.reader.max.pending.tasks reads wait already, or the segment was just replaced.
  * - `throttled`: the fetch quota is used up.
  * - `failed`: the store has failed, or its bytes are damaged.
  */

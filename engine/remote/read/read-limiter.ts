@@ -27,10 +27,6 @@ export class ReadLimiter {
     this.limits = limits;
   }
 
-  get waitingCount(): number {
-    return this.waiting.length;
-  }
-
   get isFull(): boolean {
     return this.waiting.length >= this.limits().mostWaiting;
   }

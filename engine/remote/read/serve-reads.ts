@@ -1,12 +1,12 @@
-import type { Clock } from '../../base/clock.ts';
 import { StoreError } from '../../base/object-store.ts';
-import type { IndexKind, SegmentStore } from '../../base/segment-store.ts';
+import type { IndexKind } from '../../base/segment-store.ts';
 import { parseEpochs } from '../../log/epoch-checkpoint.ts';
-import { noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
+import { noSuchOffset, type OffsetAndTimestamp } from '../../log/offset-lookup.ts';
 import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
 import type { Link } from '../link.ts';
-import type { PartitionCatalogue } from '../partition-catalogue.ts';
 import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';
+import type { TierMetadata } from '../tier-metadata.ts';
+import type { TierParts } from '../tier-parts.ts';
 import { findTime } from './find-time.ts';
 import {
   ageService,
@@ -32,25 +32,17 @@ const mostIndexBytes = 64 * 1024 * 1024;
 
 const loading: Refusal = { refusal: 'loading' };
 
-type ReadCount = 'fetchRequests' | 'fetchBytes' | 'fetchErrors' | 'auxStateRequests' | 'auxStateErrors';
-
 /** What reads need of the remote thread. */
-export interface ReadHost extends RecordCodecs {
-  readonly store: SegmentStore;
-  readonly clock: Clock;
-  settings(): { number(name: string): number };
-  readonly metadata: {
-    readonly isReady: boolean;
-    partition(partition: TieredPartition): PartitionCatalogue | undefined;
-    catchUp(partition: TieredPartition): Promise<void>;
-  };
-  readonly health: { failed(what: 'read', error: unknown): void; worked(what: 'read'): void };
-  readonly counts: { add(topic: string, name: ReadCount, count: number): void };
-}
+export type ReadHost = Pick<
+  TierParts,
+  'store' | 'clock' | 'settings' | 'health' | 'counts' | 'checksum' | 'compression'
+> & {
+  readonly metadata: Pick<TierMetadata, 'isReady' | 'partition' | 'catchUp'>;
+};
 
 /** Answers the shards' questions about records in the tier. */
 export class TierReads {
-  readonly limiter: ReadLimiter;
+  private readonly limiter: ReadLimiter;
   private readonly host: ReadHost;
   private readonly reader: SegmentReader;
 
@@ -108,8 +100,9 @@ export class TierReads {
         health.worked('read');
         return page;
       } catch (error) {
-        // Retention may have deleted the segment during the read.
-        if (segmentWith(metadata.partition(log), log, offset) === undefined) return { refusal: 'absent' };
+        // The segment may have been deleted during the read: by retention, or because another one has its records.
+        const current = segmentWith(metadata.partition(log), log, offset)?.segment.segmentId;
+        if (current !== first.segment.segmentId) return { refusal: 'busy' };
         throw error;
       }
     });
@@ -158,7 +151,7 @@ export class TierReads {
   /** Runs a read in its turn. A failure is counted and logged here; the shard only learns that there was one. */
   private async limited<T>(
     { topic }: TieredPartition,
-    failures: ReadCount,
+    failures: 'fetchErrors' | 'auxStateErrors',
     read: () => Promise<T | Refusal>,
   ): Promise<T | Refusal> {
     const { metadata, health, counts } = this.host;

@@ -11,6 +11,7 @@ import * as services from '../../remote/shard-services.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
+import { ShardReads } from './read/shard-reads.ts';
 
 export interface ShardTierParts {
   readonly replicas: ShardReplicas;
@@ -24,12 +25,14 @@ export interface ShardTierParts {
 /** A shard's side of tiered storage. It answers the remote thread, which decides what is copied and deleted. */
 export class ShardTier {
   readonly link: Link;
+  readonly reads: ShardReads;
   private readonly parts: ShardTierParts;
   private imageOffset = -1;
 
   constructor(parts: ShardTierParts, link: Link) {
     this.parts = parts;
     this.link = link;
+    this.reads = new ShardReads(link, parts.clock, () => parts.config.effective.values);
     link.serve(services.survey, (_, reply) => parts.slices.run(this.survey(reply)));
     link.serve(services.look, (partition, reply) => this.look(partition, reply));
     link.serve(services.fatesOf, (partitions, reply) => {

@@ -19,9 +19,10 @@ import { serverProperties, settings } from '../../support/worlds/controller-fixt
 import { metadataCodec } from '../../support/worlds/metadata-log-fixture.ts';
 import type { NodeClock } from '../world/node-clock.ts';
 import { ObservedRaftLog } from './observed-raft-log.ts';
-import { clusterId, directoryIdOf, type Setup, voterOf } from './setup.ts';
+import { clusterId, directoryIdOf, type Setup, tierProperties, voterOf } from './setup.ts';
 
 const configs = rulesOfDefinitions(parseBrokerConfig(serverProperties));
+const configsWithTier = rulesOfDefinitions(parseBrokerConfig(new Map([...serverProperties, ...tierProperties])));
 
 export interface QuorumEnvironment {
   readonly nodeId: number;
@@ -65,7 +66,7 @@ export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment)
     log: driver,
     image,
     settings: { ...settings, nodeId, clusterId, minInsyncReplicas: setup.groups + setup.transactions > 0 ? 2 : 1 },
-    configs,
+    configs: setup.properties.has('remote.log.storage.system.enable') ? configsWithTier : configs,
     bootstrap,
     clock,
     random,

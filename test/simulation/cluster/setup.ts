@@ -160,6 +160,19 @@ export function drawStreamsSetup(random: SeededRandom): Setup {
   return { ...setup, groups: 1, areStreams: true, properties: new Map([...setup.properties, ...streamsProperties]) };
 }
 
+export const tierProperties = new Map([
+  ['remote.log.storage.system.enable', 'true'],
+  ['remote.log.storage.manager.class.name', 'io.aiven.kafka.tieredstorage.RemoteStorageManager'],
+  ['remote.log.manager.task.interval.ms', '200'],
+  ['rlmm.config.remote.log.metadata.topic.num.partitions', '2'],
+]);
+
+export function withTiering(setup: Setup, random: SeededRandom): Setup {
+  const properties = new Map([...setup.properties, ...tierProperties]);
+  properties.set('follower.fetch.last.tiered.offset.enable', String(random.oneIn(2)));
+  return { ...setup, properties, dataSegmentBytes: 400 + random.below(600) };
+}
+
 function withGroups(setup: Setup, random: SeededRandom): Setup {
   const groupPartitions = 1 + random.below(2);
   const properties = new Map([

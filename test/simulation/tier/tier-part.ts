@@ -4,14 +4,12 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { ByteStream } from '../../../engine/base/object-store.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
-import { Link, type LinkMessage } from '../../../engine/remote/link.ts';
 import { Tier } from '../../../engine/remote/tier.ts';
 import { ShardTier, type ShardTierParts } from '../../../engine/shard/remote/shard-tier.ts';
 import { answered } from '../../support/worlds/log-fixture.ts';
+import { linkedPair } from '../../support/worlds/memory-metadata-topic.ts';
 import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
 import type { TierWorld } from './tier-world.ts';
-
-const messageMs = 0.05;
 
 export interface TierPartEnvironment {
   readonly nodeId: number;
@@ -27,12 +25,7 @@ export function startTier(
   { nodeId, clock, random, logger, disk }: TierPartEnvironment,
   properties: ReadonlyMap<string, string>,
 ): (parts: ShardTierParts) => ShardTier {
-  const sendTo = (other: () => Link) => (message: LinkMessage) => {
-    const copy = structuredClone(message);
-    clock.schedule(messageMs, () => other().receive(copy));
-  };
-  const ofShard: Link = new Link('shard', sendTo(() => ofThread));
-  const ofThread: Link = new Link('thread', sendTo(() => ofShard));
+  const { ofShard, ofTier } = linkedPair(clock);
   async function* readSegment({ path, sizeBytes }: { path: string; sizeBytes: number }): ByteStream {
     yield (await answered<Uint8Array>((done) => disk.readFile(path, 1 << 24, done))).subarray(0, sizeBytes);
   }
@@ -40,6 +33,6 @@ export function startTier(
   const store = world.storeOf(nodeId, clock);
   const topic = world.topicOf(nodeId, clock);
   const environment = { clock, random, logger, store, topic, readSegment, checksum, compression };
-  new Tier(parseBrokerConfig(properties), [ofThread], environment).start();
+  new Tier(parseBrokerConfig(properties), [ofTier], environment).start();
   return (parts) => new ShardTier(parts, ofShard);
 }

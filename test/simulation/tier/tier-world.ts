@@ -7,17 +7,11 @@ import { decodeRemoteEvent } from '../../../engine/remote/metadata-records.ts';
 import type { MetadataTopic } from '../../../engine/remote/metadata-topic.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { type BucketCall, type BucketFault, MemoryBucket } from '../../support/worlds/memory-bucket.ts';
+import { MemoryMetadataTopic } from '../../support/worlds/memory-metadata-topic.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 
 const failures: readonly StoreFailure[] = ['forbidden', 'full', 'throttled', 'unreachable'];
 const restartMs = 700;
-/** A read of the topic that finds nothing waits this long. */
-const pollMs = 50;
-
-interface TopicPartition {
-  startOffset: number;
-  readonly values: Uint8Array[];
-}
 
 /**
  * The bucket and `__remote_log_metadata`, which all nodes share. Each call takes time, may fail before or after it has
@@ -34,7 +28,7 @@ export class TierWorld {
   private readonly faultOneIn: number;
   private readonly killOneIn: number;
   private goneUntilMs = 0;
-  private partitions: TopicPartition[] = [];
+  private readonly topic = new MemoryMetadataTopic(() => this.committedImageOffset());
 
   constructor(cluster: Cluster, random: SeededRandom, mayKill: boolean) {
     this.cluster = cluster;
@@ -48,8 +42,8 @@ export class TierWorld {
   /** What a node would know that reads the topic now. */
   catalogue(): Catalogue {
     const catalogue = new Catalogue();
-    for (const { startOffset, values } of this.partitions) {
-      for (let at = startOffset; at < values.length; at++) catalogue.replay(decodeRemoteEvent(values[at]!), at);
+    for (const { startOffset, values } of this.topic.partitions) {
+      for (const [at, value] of values.entries()) catalogue.replay(decodeRemoteEvent(value), startOffset + at);
     }
     return catalogue;
   }
@@ -68,46 +62,29 @@ export class TierWorld {
   }
 
   topicOf(nodeId: number, clock: Clock): MetadataTopic {
-    const call = async <T>(act: () => T, isStep = false): Promise<T> => {
+    const call = async <T>(act: () => Promise<T>, isStep = false): Promise<T> => {
       await (isStep ? this.step(nodeId, clock) : this.wait(clock, this.random.below(this.spreadMs)));
       if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('the topic has no leader');
-      const result = act();
+      const result = await act();
       await (isStep ? this.step(nodeId, clock) : this.wait(clock, this.random.below(this.spreadMs)));
       if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('an answer of the topic was lost');
       return result;
     };
-    const recordsFrom = (positions: readonly number[]) =>
-      this.partitions.flatMap(({ startOffset, values }, partition) => {
-        const from = positions[partition]!;
-        if (from < startOffset || from > values.length) throw new Error(`offset ${from} is out of range`);
-        return values.slice(from).map((value, index) => ({ partition, offset: from + index, value }));
-      });
+    const { topic } = this;
     return {
-      partitionCount: () => call(() => this.partitions.length),
-      create: ({ partitionCount: length }) =>
-        call(() => {
-          if (this.partitions.length === 0) this.partitions = Array.from({ length }, () => ({ startOffset: 0, values: [] }));
-        }),
-      offsets: (partitions, at) =>
-        call(() =>
-          partitions.map((each) => this.partitions[each]!).map((p) => (at === 'latest' ? p.values.length : p.startOffset)),
-        ),
-      read: async (positions) => {
-        if (recordsFrom(positions).length === 0) await this.wait(clock, pollMs);
-        return call(() => recordsFrom(positions));
-      },
-      append: (partition, values) => call(() => this.partitions[partition]!.values.push(...values) - 1, true),
-      deleteBefore: (partition, offset) =>
-        call(() => {
-          const trimmed = this.partitions[partition]!;
-          trimmed.startOffset = Math.max(trimmed.startOffset, offset);
-        }, true),
-      committedImageOffset: () =>
-        call(() => {
-          if (this.cluster.leader === undefined) throw new Error('there is no active controller');
-          return Math.max(...this.cluster.nodes.map(({ quorum }) => quorum?.image.committed.offset ?? -1));
-        }),
+      partitionCount: () => call(() => topic.partitionCount()),
+      create: (shape) => call(() => topic.create(shape)),
+      offsets: (partitions, at) => call(() => topic.offsets(partitions, at)),
+      read: (positions) => call(() => topic.read(positions)),
+      append: (partition, values) => call(() => topic.append(partition, values), true),
+      deleteBefore: (partition, offset) => call(() => topic.deleteBefore(partition, offset), true),
+      committedImageOffset: () => call(() => topic.committedImageOffset()),
     };
+  }
+
+  private committedImageOffset(): number {
+    if (this.cluster.leader === undefined) throw new Error('there is no active controller');
+    return Math.max(...this.cluster.nodes.map(({ quorum }) => quorum?.image.committed.offset ?? -1));
   }
 
   private get isFaulty(): boolean {

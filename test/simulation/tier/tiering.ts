@@ -1,14 +1,13 @@
+import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
 import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
 import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
 import { batchBaseOffset, batchLastOffset, isIntactBatch } from '../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { segmentState } from '../../../engine/remote/segment-metadata.ts';
-import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Setup } from '../cluster/setup.ts';
 import type { AdminClient } from '../workload/admin-client.ts';
 import { DataClient } from '../workload/data-client.ts';
 import { dataTopic, type Records } from '../workload/records.ts';
@@ -33,18 +32,6 @@ export const tieredConfigs = [
 ];
 
 const settlingMs = 60_000;
-
-export function withTiering(setup: Setup, random: SeededRandom): Setup {
-  const properties = new Map([
-    ...setup.properties,
-    ['remote.log.storage.system.enable', 'true'],
-    ['remote.log.storage.manager.class.name', 'io.aiven.kafka.tieredstorage.RemoteStorageManager'],
-    ['remote.log.manager.task.interval.ms', '200'],
-    ['rlmm.config.remote.log.metadata.topic.num.partitions', '2'],
-    ['follower.fetch.last.tiered.offset.enable', String(random.oneIn(2))],
-  ]);
-  return { ...setup, properties, dataSegmentBytes: 400 + random.below(600) };
-}
 
 /**
  * Beside any workload: reads old records again and again from any broker, and checks in the end that the bucket has
@@ -135,7 +122,8 @@ export class Tiering {
     this.client.fetch(node.id, dataTopic, index, offset, (fetched) => {
       if (fetched === null) return;
       if (fetched.errorCode !== 0) world.coverage.count(`a read of the tier fails: ${errorName(fetched.errorCode)}`);
-      if (fetched.errorCode === errorCode.CORRUPT_MESSAGE) throw new InvariantViolated('the tier is intact', `${offset}`);
+      if (fetched.errorCode === errorCode.CORRUPT_MESSAGE)
+        throw new InvariantViolated('the tier is intact', `${offset}`);
       if (fetched.records.length === 0) return;
       world.coverage.count('records are read from the tier');
       if (partition.role === 'follower') world.coverage.count('a follower serves records from the tier');
@@ -150,7 +138,10 @@ export class Tiering {
       const baseOffset = batchBaseOffset(records, walk.at);
       const isInPlace = baseOffset <= next && batchLastOffset(records, walk.at) >= next;
       if (!isInPlace || !isIntactBatch(records, walk.at, records.length, checksum)) {
-        throw new InvariantViolated(invariant, `the batch for ${next} of ${index} begins at ${baseOffset}, or is damaged`);
+        throw new InvariantViolated(
+          invariant,
+          `the batch for ${next} of ${index} begins at ${baseOffset}, or is damaged`,
+        );
       }
       const sum = checksum.crc32c(records.subarray(walk.at, walk.at + walk.sizeBytes));
       const key = `${baseOffset} of ${index}`;

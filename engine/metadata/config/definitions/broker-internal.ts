@@ -22,7 +22,7 @@ internal.metadata.log.segment.bytes | INT | null | | low | read-only | Size at w
 internal.metadata.max.batch.size.in.bytes | INT | 8388608 | | low | read-only, no effect | Largest batch of metadata records.
 log.initial.task.delay.ms | LONG | 30000 | [0,...] | low | read-only | How long after the start the periodic work on logs begins.
 producer.id.expiration.check.interval.ms | INT | 600000 | [1,...] | low | read-only | How often producers that may be forgotten are looked for.
-remote.log.index.file.cache.ttl.ms | LONG | 900000 | [-1,...] | low | read-only, no effect | How long an unused remote index stays on local disk.
+remote.log.index.file.cache.ttl.ms | LONG | 900000 | [-1,...] | low | read-only | How long an unused index of a remote segment stays in memory.
 remote.log.manager.task.retry.backoff.max.ms | LONG | 30000 | [1,...] | low | read-only, no effect | Upper bound of the pause before failed work on remote storage is tried again.
 remote.log.manager.task.retry.backoff.ms | LONG | 500 | [1,...] | low | read-only, no effect | First such pause.
 remote.log.manager.task.retry.jitter | DOUBLE | 0.2 | [0,...,0.5] | low | read-only, no effect | Share of chance in such pauses.

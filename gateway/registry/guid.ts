@@ -13,6 +13,15 @@ export function digestOf(content: SchemaContent): Buffer {
 
 const digests = new WeakMap<SchemaContent, Buffer>();
 
+/** The digest as the key of a map. A registry computes all keys when it starts, and a buffer costs more than the digest. */
+export function digestKeyOf(content: SchemaContent): string {
+  return isOnlyText(content) ? hashOf('md5', content.schema, 'binary') : digestOf(content).toString('latin1');
+}
+
+function isOnlyText({ references, metadata, ruleSet }: SchemaContent): boolean {
+  return references.length === 0 && metadata === undefined && ruleSet === undefined;
+}
+
 /** The digest of the text and references alone, which decide how the schema is read. */
 export function textDigestOf(content: SchemaContent): Buffer {
   if (content.metadata === undefined && content.ruleSet === undefined) return digestOf(content);
@@ -24,9 +33,6 @@ export function textDigestOf(content: SchemaContent): Buffer {
 const textDigests = new WeakMap<SchemaContent, Buffer>();
 
 function computed({ schema, references, metadata, ruleSet }: SchemaContent): Buffer {
-  // Most schemas are only a text. A registry computes all digests when it starts.
-  if (references.length === 0 && metadata === undefined && ruleSet === undefined)
-    return hashOf('md5', schema, 'buffer');
   const hash = createHash('md5').update(schema);
   for (const { name, subject, version } of references) {
     const number = Buffer.alloc(4);

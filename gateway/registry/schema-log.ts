@@ -305,6 +305,8 @@ function withoutCoordinator(error: unknown): never {
   );
 }
 
+const utf8 = new TextDecoder();
+
 function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : new TextDecoder().decode(bytes);
+  return bytes === null ? null : utf8.decode(bytes);
 }

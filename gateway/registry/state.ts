@@ -1,4 +1,4 @@
-import { digestOf, digestOfGuid } from './guid.ts';
+import { digestKeyOf, digestOfGuid } from './guid.ts';
 import type { StoredRecord } from './stored-records.ts';
 import { defaultContext, isInScope, referredSubject, splitSubject } from './subjects.ts';
 import type { Config, Mode, SchemaContent, SchemaVersion } from './types.ts';
@@ -112,12 +112,12 @@ export class RegistryState {
   }
 
   idOf(context: string, content: SchemaContent): number | undefined {
-    return this.contextsByName.get(context)?.idsByDigest.get(keyOf(digestOf(content)));
+    return this.contextsByName.get(context)?.idsByDigest.get(digestKeyOf(content));
   }
 
   /** The ids of a schema in the contexts that know it. */
   idsOfGuid(guid: string): { context: string; id: number }[] {
-    const key = keyOf(digestOfGuid(guid));
+    const key = digestOfGuid(guid).toString('latin1');
     return [...this.contextsByName.values()].flatMap(({ name, idsByDigest }) => {
       const id = idsByDigest.get(key);
       return id === undefined ? [] : [{ context: name, id }];
@@ -166,7 +166,7 @@ export class RegistryState {
     const sameId = versionsById.get(value.id);
     if (sameId === undefined) versionsById.set(value.id, [value]);
     else sameId.push(value);
-    const key = keyOf(digestOf(value));
+    const key = digestKeyOf(value);
     if (!idsByDigest.has(key)) idsByDigest.set(key, value.id);
     context.highestId = Math.max(context.highestId, value.id);
     for (const key of referredBy(value)) {
@@ -180,16 +180,11 @@ export class RegistryState {
     sameId.splice(sameId.indexOf(value), 1);
     if (sameId.length === 0) {
       versionsById.delete(value.id);
-      const key = keyOf(digestOf(value));
+      const key = digestKeyOf(value);
       if (idsByDigest.get(key) === value.id) idsByDigest.delete(key);
     }
     for (const key of referredBy(value)) this.referring.get(key)?.delete(value);
   }
-}
-
-/** A digest as the key of a map: a short text is the cheapest. */
-function keyOf(digest: Buffer): string {
-  return digest.toString('latin1');
 }
 
 function referredBy({ subject: parent, references }: SchemaVersion): string[] {

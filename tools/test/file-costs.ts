@@ -1,6 +1,6 @@
 /**
- * What files of tests cost, as `npm run test:all -- --record` measured it: those that take longest start first, files
- * that mostly wait run beside others, and `npm test` leaves out the costliest.
+ * What files of tests cost, as `npm run test:all -- --record` measured it: those that take longest start first, and
+ * `npm test` leaves out the costliest.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,10 @@
 /** Runs files of tests, each in a process of its own, and prints what they say: one file after the other. */
 import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { run } from 'node:test';
 import { spec, type TestEvent } from 'node:test/reporters';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { repositoryRoot } from '../source-files.ts';
 import { isOfRun, type Outcome, readOutcome } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
@@ -13,30 +15,44 @@ import type { Schedule } from './schedule.ts';
  */
 const timeoutMs = process.env.CI === undefined ? 3_600_000 : 900_000;
 const ticksPerSecond = 100;
+/** A shorter pause of the running files is no reason to start another. */
+const idleWindowMs = 1000;
 
 export async function runFiles(schedule: Schedule): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];
   const report = new spec();
   report.pipe(process.stdout, { end: false });
   const lanes = new Set<Promise<void>>();
+  const idleProcessors = idleMeter();
   for (;;) {
-    for (let file = schedule.next(); file !== undefined; file = schedule.next()) {
-      const name = file;
-      const lane = runFile(name, report).then((outcome) => {
+    for (const file of schedule.take(idleProcessors())) {
+      const lane = runFile(file, report).then((outcome) => {
         outcomes.push(outcome);
-        schedule.ended(name);
+        schedule.ended();
         lanes.delete(lane);
       });
       lanes.add(lane);
     }
     if (lanes.size === 0) break;
-    await Promise.race(lanes);
+    await Promise.race([...lanes, sleep(idleWindowMs, undefined, { ref: false })]);
   }
   // The reporter repeats the failures at its end.
   const printed = new Promise((resolve) => report.once('end', resolve));
   report.end();
   await printed;
   return outcomes;
+}
+
+/** Returns a function that says how many processors were idle since its last answer, or 0 if that was too recent. */
+function idleMeter(): () => number {
+  const read = () => ({ atMs: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0) });
+  let last = read();
+  return () => {
+    if (performance.now() - last.atMs < 0.9 * idleWindowMs) return 0;
+    const before = last;
+    last = read();
+    return (last.idleMs - before.idleMs) / (last.atMs - before.atMs);
+  };
 }
 
 async function runFile(file: string, report: NodeJS.WritableStream): Promise<Outcome> {

@@ -112,7 +112,7 @@ export interface LogPosition {
 
 export interface GroupEntry {
   readonly name: string;
-  /** Null: the group has only a configuration, or was deleted while the backup began. */
+  /** Null: the group has only a configuration. */
   readonly type: 'classic' | 'consumer' | 'streams' | 'share' | null;
   /** Only what is set on the group. */
   readonly configs: Readonly<Record<string, string>>;

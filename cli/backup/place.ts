@@ -8,7 +8,8 @@
  *     locks/NAME      commands that are at work
  */
 import { listAll, type ObjectStore, readAll, StoreError } from '../../engine/base/object-store.ts';
-import type { StoredSegment } from '../../engine/base/segment-store.ts';
+import type { SegmentStore, StoredSegment } from '../../engine/base/segment-store.ts';
+import { AivenLayout } from '../../engine/buckets/aiven/aiven-layout.ts';
 import {
   DamagedBackup,
   decodeDocument,
@@ -52,9 +53,11 @@ const entriesPerPart = 10_000;
 /** Methods throw StoreError, and DamagedBackup for an object that is missing or damaged. */
 export class BackupPlace {
   readonly objects: ObjectStore;
+  readonly segments: SegmentStore;
 
   constructor(objects: ObjectStore) {
     this.objects = objects;
+    this.segments = new AivenLayout(objects, { prefix: folders.segments });
   }
 
   /** Oldest first. */
@@ -85,12 +88,18 @@ export class BackupPlace {
     return this.part(manifest.access, accessShape);
   }
 
+  pinNames(): Promise<string[]> {
+    return this.namesIn(folders.pins);
+  }
+
+  pin(name: string): Promise<Pin> {
+    return this.document(folders.pins + name, pinShape);
+  }
+
   /** By name. */
   async pins(): Promise<Map<string, Pin>> {
     const pins = new Map<string, Pin>();
-    for (const name of await this.namesIn(folders.pins)) {
-      pins.set(name, await this.document(folders.pins + name, pinShape));
-    }
+    for (const name of await this.pinNames()) pins.set(name, await this.pin(name));
     return pins;
   }
 
@@ -152,7 +161,7 @@ export class BackupPlace {
   }
 }
 
-/** The segment as a SegmentStore with Aiven's layout and the prefix `folders.segments` knows it. */
+/** The segment as `BackupPlace.segments` knows it. */
 export function storedSegment(
   topic: Pick<TopicEntry, 'name' | 'id'>,
   partition: number,

@@ -126,6 +126,16 @@ export const alerts: readonly Alert[] = [
       '{{ $labels.instance }} does not measure the lag of {{ $value }} offsets, so some groups can fall behind unseen.',
     action: 'Delete groups that are out of use, or raise millrace.metrics.lag.offsets.max and restart the node.',
   },
+  {
+    name: 'MillraceBackupLate',
+    severity: 'critical',
+    // The look back keeps the alert alive when the command is dead and reports nothing.
+    expression:
+      'time() - max by (place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))',
+    forMinutes: 5,
+    summary: 'The newest backup in {{ $labels.place }} is {{ $value | humanizeDuration }} old.',
+    action: 'Check that `millrace backup create` runs, and read its output: it says why a backup failed.',
+  },
 ];
 
 /** A file for Prometheus' `rule_files`. A text in JSON is one in YAML, too. */

@@ -59,6 +59,15 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace config': ['millrace config topic orders --set retention.ms=86400000', 'millrace config broker 1 --all'],
   'millrace apply': ['millrace apply cluster.yaml --dry-run', 'millrace apply cluster.yaml teams/ --prune'],
   'millrace export': ['millrace export --registry http://127.0.0.1:8081 > cluster.yaml'],
+  'millrace backup create': [
+    'millrace backup create --to s3://backups/prod --every 15m --metrics 0.0.0.0:9405',
+    "millrace backup create --to /mnt/backups --topics 'orders,billing.*' --throttle 50MB",
+  ],
+  'millrace backup list': ['millrace backup list --from s3://backups/prod'],
+  'millrace backup verify': ['millrace backup verify --from s3://backups/prod --all'],
+  'millrace backup prune': [
+    'millrace backup prune --from s3://backups/prod --keep-within 2d --keep-daily 30 --dry-run',
+  ],
   'millrace certificate node': ['millrace certificate node broker1.example.com 10.0.0.1'],
   'millrace certificate client': ['millrace certificate client alice'],
   'millrace top': ['millrace top', 'millrace top --once --rows 20 --format json'],

@@ -62,6 +62,8 @@ export type TransactionCall =
       readonly producerIds: readonly bigint[];
       /** Only transactions that have been open for longer; -1: all. */
       readonly longerThanMs: number;
+      /** New commits wait for so long, while a backup reads the ends of partitions; 0 lets them go on. */
+      readonly holdCommitsMs?: number | undefined;
     };
 
 export type TransactionApi = TransactionCall['api'];

@@ -69,6 +69,8 @@ export class TransactionMachine implements Machine {
   /** Ids whose end could not be recorded; tried again soon. */
   private readonly unrecorded = new Set<TransactionEntry>();
   private readonly recording = new Deadline(() => this.recordAgain());
+  /** Set while commits wait for a backup. */
+  private readonly hold = new Deadline(() => this.holdCommits(0));
 
   constructor({ logger, config }: TransactionMachineOptions) {
     this.logger = logger;
@@ -144,6 +146,7 @@ export class TransactionMachine implements Machine {
         this.answer(waiter, call.api, describeTransactions(this.entries, call.transactionalIds));
         return;
       case 'listTransactions':
+        if (call.holdCommitsMs !== undefined) this.holdCommits(call.holdCommitsMs);
         this.answer(waiter, call.api, listTransactions(this.entries, call, now.wallMs));
     }
   }
@@ -198,6 +201,10 @@ export class TransactionMachine implements Machine {
     const entry = this.entryFor(call);
     if (typeof entry === 'number') {
       this.refuse(call, waiter, entry);
+      return;
+    }
+    if (call.api === 'endTransaction' && call.isCommit && this.hold.atMs !== Number.POSITIVE_INFINITY) {
+      this.wait(entry, call, waiter, this.hold.atMs + limits.longestWaitMs);
       return;
     }
     // While a transaction is being ended, its client already has its next epoch, and maybe another producer id.
@@ -264,6 +271,15 @@ export class TransactionMachine implements Machine {
     const waiting = entry.waiting.splice(0);
     this.blocked.delete(entry);
     for (const { call, waiter, untilMs } of waiting) this.decide(call, waiter, untilMs);
+  }
+
+  /** A hold is never prolonged, so no commit waits for more than one. */
+  private holdCommits(holdMs: number): void {
+    if (holdMs === 0) {
+      this.deadlines.cancel(this.hold);
+      for (const entry of [...this.blocked]) this.decideWaiting(entry);
+    } else if (this.hold.atMs === Number.POSITIVE_INFINITY)
+      this.deadlines.set(this.hold, this.now.monotonicMs + holdMs);
   }
 
   private refuseLate(): void {

@@ -5,3 +5,4 @@ import './monitoring/top.ts';
 import './monitoring/telemetry.ts';
 import './monitoring/debug-bundle.ts';
 import './monitoring/alerts.ts';
+import './monitoring/backup-alert.ts';

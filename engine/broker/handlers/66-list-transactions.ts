@@ -1,8 +1,10 @@
+import { readCommitHold } from '../../protocol/backup-fields.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListTransactionsRequest } from '../../protocol/generated/list-transactions-request.js';
 import type { ListTransactionsResponse } from '../../protocol/generated/list-transactions-response.js';
 import { transactionStates } from '../../protocol/transaction-calls.ts';
 import type { Init } from '../../protocol/types.ts';
+import { clusterName } from '../../security/acl-codes.ts';
 import { callTransactionPartition } from '../ask-transactions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -10,7 +12,7 @@ import { transactionTopic } from '../transaction-questions.ts';
 
 /**
  * ListTransactions, versions 0 to 2: the transactions that this broker coordinates, filtered by state and producer, by
- * duration from version 1, and by a pattern of ids from version 2.
+ * duration from version 1, and by a pattern of ids from version 2. A backup adds a field that makes commits wait.
  */
 const known: ReadonlySet<string> = new Set(transactionStates);
 
@@ -28,8 +30,11 @@ export function handleListTransactions(
   const pattern = transactionalIdPattern ?? '';
   const fail = (error: unknown): void => services.fail(context, error);
   const faultInPattern = pattern === '' ? Promise.resolve(null) : services.patterns.faultIn(pattern);
+  const holdCommitsMs = readCommitHold(request.unknownTaggedFields);
+  const isRefused = holdCommitsMs !== undefined && !context.access.allows('ClusterAction', 'Cluster', clusterName);
   faultInPattern.then((fault) => {
-    if (fault !== null) respond({ errorCode: errorCode.INVALID_REGULAR_EXPRESSION });
+    if (isRefused) respond({ errorCode: errorCode.CLUSTER_AUTHORIZATION_FAILED });
+    else if (fault !== null) respond({ errorCode: errorCode.INVALID_REGULAR_EXPRESSION });
     else if (states.length === 0 && stateFilters.length > 0) respond({ unknownStateFilters });
     else list();
   }, fail);
@@ -43,7 +48,13 @@ export function handleListTransactions(
       return partitions.leader(topics.partitionRow(topicRow, partition)) === nodeId;
     });
     const found: Listed[] = [];
-    const call = { api: 'listTransactions', states, producerIds, longerThanMs: Number(durationFilter) } as const;
+    const call = {
+      api: 'listTransactions',
+      states,
+      producerIds,
+      longerThanMs: Number(durationFilter),
+      holdCommitsMs,
+    } as const;
     let failure = 0;
     let left = own.length + 1;
     const one = (): void => {

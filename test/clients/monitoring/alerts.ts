@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { metricDefinitions } from '#engine/metrics/catalogue.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { BackupMetrics } from '../../../cli/backup/backup-metrics.ts';
 import { alerts } from '../../../cli/dashboards/alerts.ts';
 import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
@@ -42,6 +43,7 @@ test('every metric that an alert or the dashboard names is in the catalogue', as
   const { rules, queries } = await written(t);
   const endings = { info: '_info', histogram: '_bucket', summary: '', counter: '', gauge: '' };
   const known = new Set(metricDefinitions.map(({ name, type }) => `${name}${endings[type]}`));
+  for (const name of new BackupMetrics('', null, 0).text().match(/millrace_\w+/g)!) known.add(name);
   const named = [...queries, readFileSync(rules, 'utf8')].join().match(/\b(kafka|millrace|process)_\w+/g)!;
   assert.deepEqual(
     named.filter((name) => !known.has(name)),
@@ -194,6 +196,8 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
   assert.deepEqual(untried, [
     ...(ballast === null ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryOffline'] : []),
     ...(killsShard ? [] : ['MillraceShardDied']),
+    // backup-alert.ts has this one.
+    'MillraceBackupLate',
   ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');
 });

@@ -318,3 +318,25 @@ test('a change that would lose a decided transaction, or give an epoch out again
   assert.throws(() => assertFollows(complete, { ...complete, state: 'Empty', epoch: 2 }), /must not fall/);
   assertFollows(complete, { ...complete, state: 'Empty', producerId: 8n, epoch: 0 });
 });
+
+test('a hold for a backup delays commits, and no aborts, until it is ended or its time is over', () => {
+  const host = new TransactionHost();
+  const hold = (holdCommitsMs: number) =>
+    host.call({ api: 'listTransactions', states: ['Ongoing'], producerIds: [], longerThanMs: -1, holdCommitsMs });
+  const [first, second, third] = ['a', 'b', 'c'].map((id) => begun(host, id));
+  for (const producer of [first!, second!, third!]) add(host, producer);
+  const commit = (producer: Producer) =>
+    host.send({ api: 'endTransaction', ...producer, isCommit: true, clientVersion: 2, freshProducerId: null });
+  hold(5000);
+  const early = commit(first!);
+  assert.equal(end(host, second!, false)?.errorCode, 0);
+  host.pass(4000);
+  assert.deepEqual([hold(5000)?.length, host.reply(early)], [2, undefined]);
+  host.pass(1000);
+  assert.equal(host.reply<ProducerReply>(early)?.errorCode, 0);
+  hold(5000);
+  const late = commit(third!);
+  assert.equal(host.reply(late), undefined);
+  hold(0);
+  assert.equal(host.reply<ProducerReply>(late)?.errorCode, 0);
+});

@@ -1,0 +1,79 @@
+/** What a place already has of a cluster. A damaged backup is passed over: its records are copied again. */
+import type { SegmentStore } from '../../engine/base/segment-store.ts';
+import { DamagedBackup } from './documents.ts';
+import type { EarlierGroups } from './groups.ts';
+import type { Manifest, PartitionEntry, PartName, SegmentEntry, TopicEntry } from './manifest.ts';
+import type { BackupPlace } from './place.ts';
+
+/** Backups of other topics or clusters may lie between two of a series. */
+const mostManifests = 100;
+/** A log, its indexes and its manifest. */
+const objectsPerSegment = 3;
+
+export interface EarlierTopic {
+  readonly takenAtMs: number;
+  readonly partitions: readonly PartitionEntry[];
+  readonly parts: readonly PartName[];
+}
+
+export class EarlierBackups {
+  highestProducerId = -1n;
+  groups: EarlierGroups | null = null;
+  private readonly place: BackupPlace;
+  private readonly note: (text: string) => void;
+  /** By topic id, from the newest backup that has it. */
+  private readonly topics = new Map<string, { readonly topic: TopicEntry; readonly takenAtMs: number }>();
+  private readonly objectCounts = new Map<string, number>();
+
+  constructor(place: BackupPlace, note: (text: string) => void) {
+    this.place = place;
+    this.note = note;
+  }
+
+  /** Reads back to the last backup with the same selection of topics. */
+  async read(store: SegmentStore, clusterId: string, selection: Manifest['selection']): Promise<void> {
+    for (const id of (await this.place.backupIds()).slice(-mostManifests).reverse()) {
+      const manifest = await this.unlessDamaged(this.place.manifest(id));
+      if (manifest?.clusterId !== clusterId) continue;
+      const { takenAtMs } = manifest;
+      for (const topic of manifest.topics)
+        if (!this.topics.has(topic.id)) this.topics.set(topic.id, { topic, takenAtMs });
+      const producerId = BigInt(manifest.highestProducerId);
+      if (producerId > this.highestProducerId) this.highestProducerId = producerId;
+      if (manifest.selection?.join() !== selection?.join()) continue;
+      const part = await this.unlessDamaged(this.place.groups(manifest));
+      if (part !== undefined) this.groups = { manifest, part };
+      break;
+    }
+    if (this.topics.size === 0) return;
+    for await (const { segment } of store.list(null)) {
+      const key = segment.topicId + segment.segmentId;
+      this.objectCounts.set(key, (this.objectCounts.get(key) ?? 0) + 1);
+    }
+  }
+
+  async topic(id: string): Promise<EarlierTopic | undefined> {
+    const found = this.topics.get(id);
+    const partitions = found && (await this.unlessDamaged(this.place.partitions(found.topic)));
+    return found && partitions && { takenAtMs: found.takenAtMs, partitions, parts: found.topic.parts };
+  }
+
+  has(topicId: string, { segmentId }: SegmentEntry): boolean {
+    return this.objectCounts.get(topicId + segmentId) === objectsPerSegment;
+  }
+
+  /** A later round of this backup may take the segment over. */
+  add(topicId: string, { segmentId }: SegmentEntry): void {
+    this.objectCounts.set(topicId + segmentId, objectsPerSegment);
+  }
+
+  private async unlessDamaged<T>(reading: Promise<T>): Promise<T | undefined> {
+    try {
+      return await reading;
+    } catch (error) {
+      if (!(error instanceof DamagedBackup)) throw error;
+      this.note(`${error.message}; this backup does not build on it`);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,15 @@
+/** Works on at most `most` items at a time. After a failure none is begun, and it is thrown when the others have ended. */
+export async function inParallel<T>(items: Iterable<T>, most: number, work: (item: T) => Promise<void>): Promise<void> {
+  const left = items[Symbol.iterator]();
+  const failures: unknown[] = [];
+  const worker = async (): Promise<void> => {
+    for (let next = left.next(); next.done !== true && failures.length === 0; next = left.next()) {
+      await work(next.value).catch((error: unknown) => failures.push(error));
+    }
+  };
+  await Promise.all(Array.from({ length: most }, worker));
+  if (failures.length > 0) throw failures[0];
+}
+
+/** Small requests that are under way together. */
+export const requestsAtOnce = 16;

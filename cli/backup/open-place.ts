@@ -1,0 +1,40 @@
+import type { ObjectStore } from '../../engine/base/object-store.ts';
+import { StoreError } from '../../engine/base/object-store.ts';
+import { openAddress } from '../../engine/buckets/open-address.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { readPropertiesFile } from '../kit/properties-file.ts';
+import { BackupPlace } from './place.ts';
+
+export type Properties = ReadonlyMap<string, string>;
+
+/** `configFile` has the `rsm.config.*` keys of a broker. Throws CommandError, also for what the store refuses. */
+export async function withPlace<T>(
+  address: string,
+  configFile: string | undefined,
+  work: (place: BackupPlace, properties: Properties) => Promise<T>,
+): Promise<T> {
+  const properties: Properties = configFile === undefined ? new Map() : readPropertiesFile(configFile);
+  let objects: ObjectStore;
+  try {
+    objects = openAddress(address, properties);
+  } catch (error) {
+    throw new CommandError((error as Error).message);
+  }
+  try {
+    return await work(new BackupPlace(objects), properties);
+  } catch (error) {
+    throw error instanceof StoreError ? new CommandError(error.message) : error;
+  } finally {
+    objects.close();
+  }
+}
+
+/** `1.5 GB` */
+export function bytesText(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
+  return power === 0 ? `${Math.round(bytes)} B` : `${(bytes / 1000 ** power).toFixed(1)} ${' kMGT'[power]}B`;
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+}

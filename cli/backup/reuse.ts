@@ -1,0 +1,48 @@
+/** Which segments of the backup before a new one takes over. */
+import type { PartitionEntry, SegmentEntry } from './manifest.ts';
+
+/** Deleted keys leave the backups of a compacted topic after this time at the latest. */
+const longestBaseAgeMs = 7 * 86_400_000;
+/** So many small segments at the end are read again as one, or frequent backups would make millions. */
+const mostSmallSegments = 32;
+
+export interface Earlier {
+  readonly entry: PartitionEntry;
+  readonly takenAtMs: number;
+}
+
+export interface Present {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly takenAtMs: number;
+  readonly isCompacted: boolean;
+  /** `delete.retention.ms` */
+  readonly deleteRetentionMs: number;
+  /** A segment below this size is small. */
+  readonly smallBytes: number;
+}
+
+export const sizeOf = (segments: readonly SegmentEntry[]): number =>
+  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
+/**
+ * Whether a compacted partition is copied anew: because tombstones or markers may have come and gone unseen, or because
+ * the copy has doubled or is old, and so holds records that compaction has removed.
+ */
+export function needsNewBase({ entry, takenAtMs }: Earlier, now: Present): boolean {
+  if (!now.isCompacted) return false;
+  const sizeBytes = sizeOf(entry.segments);
+  if (now.endOffset !== entry.endOffset && now.takenAtMs - takenAtMs >= now.deleteRetentionMs) return true;
+  if (sizeBytes > 2 * entry.base.sizeBytes + now.smallBytes) return true;
+  return sizeBytes > entry.base.sizeBytes && now.takenAtMs - entry.base.takenAtMs > longestBaseAgeMs;
+}
+
+/** Leaves out what retention has deleted, what lies beyond the end, and all from the first segment that is not there. */
+export function reusable(entry: PartitionEntry, now: Present, exists: (each: SegmentEntry) => boolean): SegmentEntry[] {
+  const within = entry.segments.filter(({ endOffset }) => endOffset >= now.startOffset && endOffset < now.endOffset);
+  const lost = within.findIndex((each) => !exists(each));
+  const kept = lost < 0 ? within : within.slice(0, lost);
+  if (kept.length === 0 || kept[0]!.startOffset > Math.max(now.startOffset, entry.startOffset)) return [];
+  const large = kept.findLastIndex(({ sizeBytes }) => sizeBytes >= now.smallBytes) + 1;
+  return kept.length - large >= mostSmallSegments && now.endOffset > entry.endOffset ? kept.slice(0, large) : kept;
+}

@@ -1,0 +1,80 @@
+/** Reads backups back. A segment that several of them share is read once. */
+import { checkSegment } from './check-segment.ts';
+import { DamagedBackup } from './documents.ts';
+import { inParallel } from './in-parallel.ts';
+import type { Manifest, TopicEntry } from './manifest.ts';
+import { type BackupPlace, storedSegment } from './place.ts';
+
+const segmentsAtOnce = 4;
+
+export interface Verified {
+  readonly segmentCount: number;
+  readonly sizeBytes: number;
+  readonly faults: readonly string[];
+}
+
+export class Verifier {
+  private readonly place: BackupPlace;
+  private readonly progress: (bytes: number) => void;
+  /** The fault of each segment that was read, or null. */
+  private readonly checked = new Map<string, string | null>();
+  private faults: string[] = [];
+
+  constructor(place: BackupPlace, progress: (bytes: number) => void) {
+    this.place = place;
+    this.progress = progress;
+  }
+
+  /** Throws StoreError if the store cannot be asked. */
+  async verify(id: string): Promise<Verified> {
+    this.faults = [];
+    const manifest = await this.unlessDamaged(this.place.manifest(id));
+    const topics = manifest?.topics ?? [];
+    const ends = new Map<string, readonly number[]>();
+    for (const topic of topics) ends.set(topic.name, await this.verifyTopic(topic));
+    if (manifest !== undefined) await this.verifyRest(manifest, ends);
+    return {
+      segmentCount: topics.reduce((sum, { segmentCount }) => sum + segmentCount, 0),
+      sizeBytes: topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      faults: this.faults,
+    };
+  }
+
+  /** Returns the ends of its partitions. The reader of the part has checked that the segments leave no gap. */
+  private async verifyTopic(topic: TopicEntry): Promise<number[]> {
+    const partitions = (await this.unlessDamaged(this.place.partitions(topic))) ?? [];
+    const all = partitions.flatMap(({ partition, segments }) => segments.map((entry) => ({ partition, entry })));
+    await inParallel(all, segmentsAtOnce, async ({ partition, entry }) => {
+      const key = topic.id + entry.segmentId;
+      if (!this.checked.has(key)) {
+        const stored = storedSegment(topic, partition, entry);
+        this.checked.set(key, await checkSegment(this.place.segments, stored, entry, this.progress));
+      }
+      const fault = this.checked.get(key);
+      if (fault)
+        this.faults.push(`${topic.name}-${partition}, offsets ${entry.startOffset} to ${entry.endOffset}: ${fault}`);
+    });
+    return partitions.map(({ endOffset }) => endOffset);
+  }
+
+  private async verifyRest(manifest: Manifest, ends: ReadonlyMap<string, readonly number[]>): Promise<void> {
+    await this.unlessDamaged(this.place.access(manifest));
+    for (const { name, offsets } of (await this.unlessDamaged(this.place.groups(manifest)))?.groups ?? []) {
+      for (const { topic, partition, offset } of offsets) {
+        const end = ends.get(topic)?.[partition] ?? offset;
+        if (offset > end)
+          this.faults.push(`group ${name} is at ${offset} in ${topic}-${partition}, which ends at ${end}`);
+      }
+    }
+  }
+
+  private async unlessDamaged<T>(reading: Promise<T>): Promise<T | undefined> {
+    try {
+      return await reading;
+    } catch (error) {
+      if (!(error instanceof DamagedBackup)) throw error;
+      this.faults.push(error.message);
+      return undefined;
+    }
+  }
+}

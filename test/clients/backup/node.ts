@@ -1,0 +1,36 @@
+/** One node with log-ins and access rules, for all stories of the file. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after } from 'node:test';
+import { connect } from '../../../client/client.ts';
+import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
+import { ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+
+const properties = {
+  ...saslNode(),
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:admin',
+  'log.cleaner.backoff.ms': '100',
+  'offsets.topic.num.partitions': '2',
+  'offsets.topic.replication.factor': '1',
+  'transaction.state.log.num.partitions': '2',
+  'transaction.state.log.replication.factor': '1',
+  'transaction.state.log.min.isr': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
+};
+
+export const node = await startMillrace({ properties }, { after });
+export const client = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN'), retryBackoffMs: 5 });
+after(() => client.close());
+
+export const logInFile = join(tempDirFor({ after }), 'client.properties');
+writeFileSync(logInFile, propertiesText(saslClient('PLAIN')));
+
+/** What `millrace LINE` prints, if it ends with this status. */
+export function millrace(line: string, status = 0): Promise<string> {
+  return new MillraceHere(node.bootstrap).run(`${line} --command-config ${logInFile}`, status);
+}

@@ -1,10 +1,12 @@
 import { BroadcastChannel } from 'node:worker_threads';
 import type { LagReport } from '../engine/metrics/lag.ts';
 import type { ClientPush } from '../engine/protocol/client-push.ts';
+import type { TierReport } from '../engine/protocol/tier-report.ts';
 
 export type MetricsMessage =
   | { readonly kind: 'lagWanted' }
   | { readonly kind: 'lag'; readonly report: LagReport }
+  | { readonly kind: 'tier'; readonly report: TierReport }
   | { readonly kind: 'push'; readonly push: ClientPush };
 
 export interface MetricsChannel {
@@ -13,12 +15,12 @@ export interface MetricsChannel {
 }
 
 /**
- * One end of the channel between a shard and the thread that serves metrics. It is found by its name, so either thread
+ * One end of the channel between a shard, or the remote thread, and the thread that serves metrics. It is found by its name, so either thread
  * can die and start again without the other. Several nodes may run in a process, but never in one log directory.
  */
 export function openMetricsChannel(
   directories: readonly { readonly path: string }[],
-  shard: number,
+  shard: number | 'remote',
   received: (message: MetricsMessage) => void,
 ): MetricsChannel {
   const channel = new BroadcastChannel(`millrace metrics ${shard} ${directories[0]?.path}`).unref();

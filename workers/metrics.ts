@@ -26,6 +26,7 @@ import { NodeCells } from '../engine/metrics/node-cells.ts';
 import { noteIntervalMs, Recent } from '../engine/metrics/recent.ts';
 import { renderMetrics } from '../engine/metrics/render-metrics.ts';
 import { sumThreads } from '../engine/metrics/thread-sums.ts';
+import type { TierReport } from '../engine/protocol/tier-report.ts';
 import { readReplicationRates } from '../engine/shard/partitions/replication-quotas.ts';
 import type { HttpReport } from '../engine/threads/http-report.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
@@ -45,13 +46,23 @@ class MetricsThread {
     this.channels[shard]!.postMessage({ kind: 'lagWanted' }),
   );
   private readonly closing = new AbortController();
+  private readonly fromTier: MetricsChannel;
+  private tierReport: TierReport | undefined;
   private server: HttpServer | undefined;
 
   constructor(task: MetricsTask, port: NonNullable<typeof parentPort>, clients: ClientMetrics | undefined) {
     this.task = task;
     this.port = port;
     this.spaces = task.directories.map(({ path }) => new SpaceWatch(path));
-    this.source = { ...sourceOf(task, this.spaces), clients, lag: (nowMs) => this.lag.all(nowMs) };
+    this.source = {
+      ...sourceOf(task, this.spaces),
+      clients,
+      lag: (nowMs) => this.lag.all(nowMs),
+      tier: () => this.tierReport,
+    };
+    this.fromTier = openMetricsChannel(task.directories, 'remote', (message) => {
+      if (message.kind === 'tier') this.tierReport = message.report;
+    });
     this.channels = Array.from({ length: task.shards }, (_, shard) =>
       openMetricsChannel(task.directories, shard, (message) => {
         if (message.kind === 'lag') this.lag.reported(shard, message.report, sharedMs());
@@ -146,6 +157,7 @@ class MetricsThread {
     this.closing.abort();
     clearInterval(this.timer);
     for (const channel of this.channels) channel.close();
+    this.fromTier.close();
     this.server?.close();
     this.port.close();
   }

@@ -13,8 +13,11 @@ import { Tier } from '../engine/remote/tier.ts';
 import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
+import { openMetricsChannel } from './metrics-channel.ts';
 import { openRemoteLink } from './remote-channel.ts';
 import { remoteConnection } from './remote-connection.ts';
+
+const reportEveryMs = 1000;
 
 assert(parentPort !== null, 'the remote thread is started by the coordinator');
 const port = parentPort;
@@ -34,6 +37,8 @@ try {
     readSegment: ({ root, path, sizeBytes }) => fileBody(join(root, path), sizeBytes),
   });
   tier.start();
+  const toMetrics = openMetricsChannel(task.directories, 'remote', () => {});
+  setInterval(() => toMetrics.postMessage({ kind: 'tier', report: tier.report() }), reportEveryMs);
   // Copies that are under way are not waited for: the next leader deletes what they leave.
   port.once('message', () => {
     tier.close();

@@ -5,6 +5,7 @@ import { describeMembers, lostVoters, type QuorumMember } from '../../client/quo
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { quorumWarnings } from '../doctor/quorum-warnings.ts';
 import type { Context, Row } from './context.ts';
+import { describeTier } from './tier-status.ts';
 
 export function addStatus(program: Command, context: Context): void {
   program
@@ -14,14 +15,26 @@ export function addStatus(program: Command, context: Context): void {
       await context.withClient(command, async (client, { format, server }) => {
         const members = await describeMembers((key, request) => client.call(key, request));
         const nodes = await describeNodes(client, members);
-        const warnings = quorumWarnings(members, server);
+        const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
+        const tier = await describeTier(client, brokers);
+        const warnings = [...quorumWarnings(members, server), ...tier.warnings];
         if (format === 'json') {
-          context.say(JSON.stringify({ nodes, partitions: await countPartitions(client), warnings }, null, 2));
+          const status = {
+            nodes,
+            partitions: await countPartitions(client),
+            ...(tier.rows.length > 0 && { tier: tier.rows }),
+            warnings,
+          };
+          context.say(JSON.stringify(status, null, 2));
           return;
         }
         context.print(nodes, format);
         context.say('');
         context.print([await countPartitions(client)], format);
+        if (tier.rows.length > 0) {
+          context.say('');
+          context.print(tier.rows, format);
+        }
         for (const { what, advice } of warnings) {
           context.say(`\n${context.style('yellow', 'warning')}  ${what}\n${advice}`);
         }

@@ -1,4 +1,5 @@
 import type { BrokerLoad } from '../protocol/load-report.ts';
+import type { TierAnswer } from '../protocol/tier-report.ts';
 import type { ReadPosition, Unread } from '../protocol/unread-times.ts';
 import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
@@ -11,6 +12,8 @@ export interface WatchServices {
   readonly telemetry: ClientTelemetry | undefined;
   /** Asks all shards. */
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void;
+  /** Null: tiered storage is off. */
+  tierStatus(answered: (answer: TierAnswer | null) => void): void;
   /** For each position what follows it, or an error code. This node must lead the partitions. */
   unreadHere(positions: readonly ReadPosition[], answered: (unread: readonly (Unread | number)[]) => void): void;
 }

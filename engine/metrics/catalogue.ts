@@ -29,6 +29,24 @@ kafka_server_brokertopicmetrics_failedproducerequests_total | counter | topic | 
 kafka_server_brokertopicmetrics_failedfetchrequests_total | counter | topic | Fetch requests that failed unexpectedly, counted once for each partition.
 kafka_server_brokertopicmetrics_replicationbytesin_total | counter | | Bytes of the batches that this node copied from leaders.
 kafka_server_brokertopicmetrics_replicationbytesout_total | counter | | Bytes of records that answers to followers carried.
+kafka_server_brokertopicmetrics_remotecopyrequests_total | counter | topic | Copies of segments to tiered storage that were begun. The metrics of tiered storage are served only where tiered storage is on; without a topic, they count all topics.
+kafka_server_brokertopicmetrics_remotecopybytes_total | counter | topic | Bytes of segments that were copied to tiered storage.
+kafka_server_brokertopicmetrics_remotecopyerrors_total | counter | topic | Copies to tiered storage that failed.
+kafka_server_brokertopicmetrics_remotedeleterequests_total | counter | topic | Deletions of segments in tiered storage that were begun.
+kafka_server_brokertopicmetrics_remotedeleteerrors_total | counter | topic | Deletions in tiered storage that failed.
+kafka_server_brokertopicmetrics_remotefetchrequests_total | counter | topic | Reads from tiered storage.
+kafka_server_brokertopicmetrics_remotefetchbytes_total | counter | topic | Bytes that were read from tiered storage.
+kafka_server_brokertopicmetrics_remotefetcherrors_total | counter | topic | Reads from tiered storage that failed.
+kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total | counter | topic | Times that a follower took epochs and producers from tiered storage, to begin after what is there.
+kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total | counter | topic | Times that a follower failed to do so.
+kafka_server_brokertopicmetrics_remotecopylagbytes | gauge | topic | Bytes of sealed segments that are not in tiered storage yet, in the partitions that this node leads.
+kafka_server_brokertopicmetrics_remotecopylagsegments | gauge | topic | The number of those segments.
+kafka_server_brokertopicmetrics_remotedeletelagbytes | gauge | topic | Bytes in tiered storage that wait to be deleted, in the partitions that this node leads.
+kafka_server_brokertopicmetrics_remotedeletelagsegments | gauge | topic | The number of segments that wait to be deleted.
+kafka_server_brokertopicmetrics_remotelogsizebytes | gauge | topic | Bytes in tiered storage, of the partitions that this node leads.
+kafka_server_brokertopicmetrics_remotelogmetadatacount | gauge | topic | Segments in tiered storage, of the partitions that this node leads.
+millrace_tier_failing | gauge | work | 1 while a kind of work on tiered storage fails: copy, delete, read or metadata. The command millrace status says why.
+millrace_tier_copy_throttled_seconds_total | counter | | Time that copies have waited for remote.log.manager.copy.max.bytes.per.second.
 kafka_network_requestmetrics_requests_total | counter | request, version | Requests begun, by API and version. A Fetch also counts as FetchConsumer or FetchFollower, here and in the times.
 kafka_network_requestmetrics_errors_total | counter | request, error | Error codes in answers, NONE among them.
 kafka_network_requestmetrics_totaltimems | summary | request | Milliseconds from a request's last byte until its answer is handed to the socket. Quantiles cover the last five minutes.

@@ -1,5 +1,6 @@
 import type { NodeId } from '../base/brands.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import type { TierReport } from '../protocol/tier-report.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { LagReport } from './lag.ts';
 import type { MetadataReader } from './metadata-reader.ts';
@@ -29,6 +30,8 @@ export interface MetricsSource {
   lag(sharedMs: number): LagReport;
   /** Absent unless the node takes the metrics of clients. */
   readonly clients: ClientMetrics | undefined;
+  /** The latest report of the remote thread; there is none unless tiered storage is on. */
+  readonly tier?: () => TierReport | undefined;
   /** Absent unless metrics are exported over OTLP. */
   readonly exports: { sent: number; failed: number } | undefined;
 }

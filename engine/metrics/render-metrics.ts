@@ -4,6 +4,7 @@ import { collectLogs, collectNode, collectProcess, collectTelemetry } from './co
 import { collectPartitions } from './collect-partitions.ts';
 import { collectCleaner, collectShards } from './collect-shards.ts';
 import { collectShares } from './collect-shares.ts';
+import { collectTier } from './collect-tier.ts';
 import { collectRequests, collectTopics } from './collect-traffic.ts';
 import { Exposition, type MetricFamily } from './exposition.ts';
 import type { MetricsMoment, MetricsSource, ProcessFacts } from './metrics-source.ts';
@@ -22,6 +23,7 @@ export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment
     collectLag(out, source, source.lag(moment.sharedMs));
     collectCleaner(out, source);
     collectShares(out, source);
+    collectTier(out, source);
   }
   collectNode(out, source, sums, moment);
   collectLogs(out, source, sums);

@@ -1,6 +1,17 @@
 /** What the remote thread tells about itself, for metrics and for `millrace status`. */
+import type { UnknownTaggedField } from './types.ts';
+import { decodeUtf8 } from './utf8.ts';
+import { utf8 } from './utf8-bytes.ts';
 
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
+
+/** What it means when a kind of work fails. */
+export const tierTroubles: Readonly<Record<TierWork, string>> = {
+  copy: 'segments cannot be copied to tiered storage, and stay on disk',
+  delete: 'segments cannot be deleted from tiered storage',
+  read: 'tiered storage cannot be read',
+  metadata: 'the list of tiered segments cannot be read or written',
+};
 
 export interface TierProblem {
   readonly work: TierWork;
@@ -45,4 +56,37 @@ export interface TierReport {
   readonly topics: readonly (readonly [topic: string, figures: TierFigures])[];
   /** How long copies have waited for their quota. */
   readonly copyThrottledMs: number;
+}
+
+/** Where a broker's tier is, and how it does. */
+export interface TierStatus {
+  /** `s3://bucket/` or a directory, and what stands before all keys there. */
+  readonly address: string;
+  readonly prefix: string;
+  readonly layout: 'aiven' | 'local';
+  /** The list of tiered segments is loaded. That begins when the cluster has its first tiered topic. */
+  readonly isLoaded: boolean;
+  readonly total: TierFigures;
+  readonly problems: readonly TierProblem[];
+}
+
+/** `silent`: the thread does not answer. */
+export type TierAnswer = TierStatus | 'silent';
+
+/** The status travels in a tagged field of DescribeLogDirs that only Millrace knows; the request's field is empty. */
+const tag = 0x4d54;
+
+export const tierQuestion: readonly UnknownTaggedField[] = [{ tag, data: new Uint8Array(0) }];
+
+export function asksForTier(fields: readonly UnknownTaggedField[]): boolean {
+  return fields.some((field) => field.tag === tag);
+}
+
+export function tierField(answer: TierAnswer): readonly UnknownTaggedField[] {
+  return [{ tag, data: utf8(JSON.stringify(answer)) }];
+}
+
+export function readTierField(fields: readonly UnknownTaggedField[]): TierAnswer | null {
+  const data = fields.find((field) => field.tag === tag)?.data;
+  return data === undefined ? null : (JSON.parse(decodeUtf8(data, 0, data.length)) as TierAnswer);
 }

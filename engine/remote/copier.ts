@@ -1,4 +1,4 @@
-import type { ByteStream } from '../base/object-store.ts';
+import { type ByteStream, StoreError } from '../base/object-store.ts';
 import { formatEpochs } from '../log/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
 import { randomUuid } from '../protocol/uuid.ts';
@@ -79,6 +79,7 @@ export class Copier {
       const key = 'remote.log.metadata.custom.metadata.max.bytes';
       throw new Error(`the store's metadata for a segment has ${customMetadata.length} bytes, more than ${key}`);
     }
+    await this.verify(finished);
     // A follower may have cut the file while it was read.
     if (await link.call(services.confirm, view.term)) await metadata.publish(started, [changeEvent(finished)]);
     else await this.abandon(finished, attempt);
@@ -88,6 +89,15 @@ export class Copier {
     counts.add(started.topic, 'copyBytes', started.sizeBytes);
     const { startOffset, endOffset, sizeBytes, segmentId } = started;
     logger.info({ partition: nameOf(started), startOffset, endOffset, sizeBytes, segmentId }, 'a segment was tiered');
+  }
+
+  /** The copy on disk may be deleted once the segment is finished, so the store's word is not enough. */
+  private async verify(segment: RemoteSegment): Promise<void> {
+    const { objects } = this.parts.store;
+    for (const key of this.parts.store.keysOf(segment)) {
+      if ((await objects.head(key)) !== null) continue;
+      throw new StoreError('damaged', `${objects.address}${key} was written, but is not there`);
+    }
   }
 
   /** Only this broker could finish the copy, so it may also delete it. */

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { StoreError } from '../base/object-store.ts';
-import type { TierProblem, TierWork } from '../protocol/tier-report.ts';
+import { type TierProblem, type TierWork, tierTroubles } from '../protocol/tier-report.ts';
 
 /** One kind of work logs a failure at most this often. */
 const logEveryMs = 60_000;
@@ -9,13 +9,6 @@ const logEveryMs = 60_000;
 const forgetAfterMs = 15 * 60_000;
 /** The failures of more partitions than this are counted, but not kept apart. */
 const mostSubjects = 10_000;
-
-const sentences: Readonly<Record<TierWork, string>> = {
-  copy: 'segments cannot be copied to tiered storage, and stay on disk',
-  delete: 'segments cannot be deleted from tiered storage',
-  read: 'tiered storage cannot be read',
-  metadata: 'the list of tiered segments cannot be read or written',
-};
 
 interface Failure {
   readonly sinceMs: number;
@@ -52,7 +45,7 @@ export class Health {
       return;
     }
     const fields = { reason, cause: message, ...(subject !== '' && { partition: subject }) };
-    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, sentences[work]);
+    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, tierTroubles[work]);
     this.logged.set(work, { atMs, unloggedCount: 0, isOpen: true });
   }
 

@@ -2,6 +2,7 @@
 import type { LogConfig } from '../base/log-config.ts';
 import type { Backlog, SealedSegment, SegmentBounds } from '../log/sealed-segments.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
+import type { TierStatus } from '../protocol/tier-report.ts';
 import type { Lineage } from './lineage.ts';
 import type { Service } from './link.ts';
 import type { TieredPartition } from './segment-metadata.ts';
@@ -60,6 +61,9 @@ export interface Fates {
 
 /** Any shard answers it for all partitions. */
 export const fatesOf: Service<readonly TieredPartition[], Fates> = { name: 'fatesOf' };
+
+/** From a shard, for `millrace status`. */
+export const status: Service<null, TierStatus> = { name: 'status' };
 
 /** From a shard: leaders, topics or settings have changed. */
 export const somethingChanged: Service<null, null> = { name: 'somethingChanged' };

@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
-import type { TierReport } from '../protocol/tier-report.ts';
+import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
 import { Copier } from './copier.ts';
 import { Counts } from './counts.ts';
 import { Health } from './health.ts';
@@ -60,6 +60,7 @@ export class Tier {
     for (const link of links) {
       reads.serve(link);
       link.onConnected = () => this.surveyIn(0);
+      link.serve(services.status, (_, reply) => reply(null, this.status()));
       link.serve(services.somethingChanged, (_, reply) => {
         this.surveyIn(gatherMs);
         reply(null, null);
@@ -83,6 +84,13 @@ export class Tier {
   report(): TierReport {
     const replicas = this.tasks.values().map(({ partition, gauges }) => ({ topic: partition.topic, gauges }));
     return { ...this.parts.counts.report(replicas), problems: this.parts.health.problems() };
+  }
+
+  private status(): TierStatus {
+    const { store, metadata } = this.parts;
+    const { total, problems } = this.report();
+    const { prefix, layout } = store;
+    return { address: store.objects.address, prefix, layout, isLoaded: metadata.isReady, total, problems };
   }
 
   private surveyIn(delayMs: number): void {

@@ -5,6 +5,7 @@ import type { DescribeLogDirsResponse } from '../../protocol/generated/describe-
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import { loadField, readLoadQuestion } from '../../protocol/load-report.ts';
+import { asksForTier, tierField } from '../../protocol/tier-report.ts';
 import { numbersField, positionsPerRequest, readNumbersField, type Unread } from '../../protocol/unread-times.ts';
 import type { Handle } from '../api.ts';
 import type { BrokerServices } from '../services.ts';
@@ -12,11 +13,15 @@ import type { BrokerServices } from '../services.ts';
 type DescribeLogDirs = Handle<DescribeLogDirsRequest, DescribeLogDirsResponse, BrokerServices>;
 type ListOffsets = Handle<ListOffsetsRequest, ListOffsetsResponse, BrokerServices>;
 
-/** A request for the load gets no directories. */
+/** A request for the load, or for the status of tiered storage, gets no directories. */
 export function orLoad(handle: DescribeLogDirs): DescribeLogDirs {
   return (request, context, services, respond) => {
     const question = readLoadQuestion(request.unknownTaggedFields);
-    if (question === null || services.watch === undefined) handle(request, context, services, respond);
+    if (asksForTier(request.unknownTaggedFields) && services.watch !== undefined) {
+      services.watch.tierStatus((answer) =>
+        respond({ results: [], unknownTaggedFields: answer === null ? [] : tierField(answer) }),
+      );
+    } else if (question === null || services.watch === undefined) handle(request, context, services, respond);
     else
       services.watch.load(question.withGroups, (load) =>
         respond({ results: [], unknownTaggedFields: loadField(load) }),

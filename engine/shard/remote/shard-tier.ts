@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/sealed-segments.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
+import type { TierAnswer } from '../../protocol/tier-report.ts';
 import type { Link, LinkReply } from '../../remote/link.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
@@ -21,6 +22,8 @@ export interface ShardTierParts {
   readonly logger: Logger;
   readonly cluster: () => ClusterView;
 }
+
+const statusWaitMs = 10_000;
 
 /** A shard's side of tiered storage. It answers the remote thread, which decides what is copied and deleted. */
 export class ShardTier {
@@ -68,6 +71,17 @@ export class ShardTier {
 
   close(): void {
     this.link.close();
+  }
+
+  status(answered: (answer: TierAnswer) => void): void {
+    let isAnswered = false;
+    const answer = (status: TierAnswer): void => {
+      late.cancel();
+      if (!isAnswered) answered(status);
+      isAnswered = true;
+    };
+    const late = this.parts.clock.schedule(statusWaitMs, () => answer('silent'));
+    this.link.ask(services.status, null, (_, status) => answer(status ?? 'silent'));
   }
 
   applied(delta: ShardDelta): void {

@@ -10,12 +10,14 @@ import type { ClusterView } from '../../metadata/delta.ts';
 import { scalarCell } from '../../metrics/cell-layout.ts';
 import { totalsOf, wholeGroups } from '../../metrics/lag.ts';
 import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
+import type { TierAnswer } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { Questions } from '../partitions/questions.ts';
+import type { ShardTier } from '../remote/shard-tier.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
@@ -36,6 +38,7 @@ export interface WatchedShard {
   readonly metadata: SharedMetadata;
   readonly slices: Slices;
   readonly questions: Questions;
+  readonly tier: ShardTier | undefined;
 }
 
 export type WatchQuestion =
@@ -89,6 +92,11 @@ export class ShardWatch implements WatchServices {
         if (--left === 0) answered({ shards });
       });
     }
+  }
+
+  tierStatus(answered: (answer: TierAnswer | null) => void): void {
+    if (this.shard.tier === undefined) answered(null);
+    else this.shard.tier.status(answered);
   }
 
   unreadHere(positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void {

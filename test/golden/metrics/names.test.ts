@@ -48,11 +48,15 @@ const onceThrottled: ReadonlySet<string> = new Set([
   'kafka_server_leaderreplication_byte_rate',
 ]);
 
+/** Those that it has only with a plug-in for tiered storage. */
+const onceTiered = /^kafka_server_brokertopicmetrics_(build)?remote/;
+
 test("every metric with Kafka's name is one that a node of Apache Kafka has, with its labels", () => {
   const theirs = exportedMetrics();
   assert.ok(theirs.size > 300);
   const ours = metricDefinitions.filter(
-    ({ name }) => /^kafka_(?!consumergroup_|sharegroup_|topic_)/.test(name) && !onceThrottled.has(name),
+    ({ name }) =>
+      /^kafka_(?!consumergroup_|sharegroup_|topic_)/.test(name) && !onceThrottled.has(name) && !onceTiered.test(name),
   );
   for (const { name, type, labels } of ours) {
     const shown = type === 'info' ? `${name}_info` : name;

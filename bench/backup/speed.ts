@@ -1,0 +1,91 @@
+/** How fast `millrace backup create` is, from its start to its end, and how fast the store takes the same bytes. */
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { inParallel } from '../../cli/backup/in-parallel.ts';
+import { connect } from '../../client/client.ts';
+import { listAll } from '../../engine/base/object-store.ts';
+import { fileBody } from '../../engine/buckets/file-body.ts';
+import { openAddress } from '../../engine/buckets/open-address.ts';
+import { startMillrace } from '../../test/support/nodes/millrace.ts';
+import { startS3Server } from '../../test/support/nodes/s3-server.ts';
+import { tempDirFor } from '../../test/support/nodes/temp-dir.ts';
+import type { Options } from '../options.ts';
+import type { Progress } from '../progress.ts';
+import type { Measured } from '../report.ts';
+
+const topic = 'saved';
+const recordBytes = 10_000;
+const program = join(import.meta.dirname, '../../bin/millrace.js');
+
+const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
+
+/** Three rounds, unless `--rounds` says otherwise. No rounds for S3 where MinIO is missing. */
+export async function measureBackup(kind: 'directory' | 's3', options: Options, progress: Progress): Promise<Measured> {
+  await using ends = new AsyncDisposableStack();
+  const life = { after: (end: () => void | Promise<void>) => ends.defer(end) };
+  const server = kind === 's3' ? await startS3Server({ skip: (why) => progress.note(String(why)) }) : undefined;
+  if (server === null) return { rounds: [], details: {} };
+  ends.defer(() => server?.stop());
+  const address = server === undefined ? tempDirFor(life) : `s3://${await server.newBucket()}`;
+  const env = { ...process.env, ...server?.environment() };
+  const store = openAddress(address, new Map(), env);
+  ends.defer(() => store.close());
+  const node = await startMillrace({ properties: options.properties }, life);
+  const sizeBytes = (isGiven('--max-gb') ? options.maxGb : 1) * 1e9;
+  await fill(node.bootstrap, sizeBytes, options.partitions);
+  const files = globSync(`${topic}-*/*.log`, { cwd: node.directory });
+  const backUp = () => backUpWith(['--to', address, '--server', node.bootstrap], env);
+  const clear = async (): Promise<void> => {
+    for (const { key } of await Array.fromAsync(listAll(store, ''))) await store.delete(key);
+  };
+  const rounds: Measured['rounds'][number][] = [];
+  const roundCount = isGiven('--rounds') ? options.rounds : 3;
+  for (let round = 0; round < roundCount; round++) {
+    progress.round('sink', round, roundCount);
+    const startMs = performance.now();
+    await inParallel(files, 4, async (name) => void (await store.put(name, fileBody(join(node.directory, name)))));
+    rounds.push({ target: 'sink', figures: { 'MB/s': sizeBytes / 1000 / (performance.now() - startMs) } });
+    await clear();
+    progress.round('ours', round, roundCount);
+    const { ms, peakBytes } = await backUp();
+    const figures = { 'MB/s': sizeBytes / 1000 / ms, 'peak MB': peakBytes / 1e6, 'unchanged ms': (await backUp()).ms };
+    rounds.push({ target: 'ours', figures });
+    await clear();
+  }
+  return { rounds, details: { shape: { kind, sizeBytes, recordBytes, partitions: options.partitions } } };
+}
+
+async function fill(bootstrap: string, sizeBytes: number, partitions: number): Promise<void> {
+  await using client = await connect({ bootstrap });
+  await client.admin.createTopic({ name: topic, partitions });
+  await using producer = client.producer();
+  const value = randomBytes(recordBytes);
+  for (let sentBytes = 0; sentBytes < sizeBytes; ) {
+    const count = Math.min(2000, Math.ceil((sizeBytes - sentBytes) / recordBytes));
+    await Promise.all(
+      Array.from({ length: count }, (_, at) => producer.send({ topic, partition: at % partitions, value })),
+    );
+    sentBytes += count * recordBytes;
+  }
+}
+
+/** The memory is known on Linux only. */
+async function backUpWith(words: readonly string[], env: NodeJS.ProcessEnv) {
+  const startMs = performance.now();
+  const child = spawn(process.execPath, [program, 'backup', 'create', ...words], {
+    env,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  let peakBytes = 0;
+  const look = (): void => {
+    const status = process.platform === 'linux' ? readFileSync(`/proc/${child.pid}/status`, 'utf8') : '';
+    peakBytes = Math.max(peakBytes, 1024 * Number(/VmHWM:\s*(\d+)/.exec(status)?.[1] ?? 0));
+  };
+  const timer = setInterval(look, 100);
+  const [code] = await once(child, 'exit').finally(() => clearInterval(timer));
+  if (code !== 0) throw new Error(`millrace backup create ended with status ${code}`);
+  return { ms: performance.now() - startMs, peakBytes };
+}

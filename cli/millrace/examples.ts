@@ -65,6 +65,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace backup list': ['millrace backup list --from s3://backups/prod'],
   'millrace backup verify': ['millrace backup verify --from s3://backups/prod --all'],
+  'millrace backup restore': [
+    'millrace backup restore --from s3://backups/prod --topics orders',
+    'millrace backup restore --from /mnt/backups --topics orders --as orders-old --at 2026-12-24T10:15 --dry-run',
+  ],
   'millrace backup prune': [
     'millrace backup prune --from s3://backups/prod --keep-within 2d --keep-daily 30 --dry-run',
   ],

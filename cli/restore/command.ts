@@ -1,0 +1,93 @@
+/** `millrace backup restore` */
+import type { Command } from 'commander';
+import type { Client } from '../../client/client.ts';
+import { StoreError } from '../../engine/base/object-store.ts';
+import { Lock } from '../backup/locks.ts';
+import { withPlace } from '../backup/open-place.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import { CommandError } from '../kit/command-error.ts';
+import type { CommonOptions, Context } from '../millrace/context.ts';
+import { Progress } from '../millrace/progress.ts';
+import { carryOut } from './carry-out.ts';
+import { makePlan, type Plan, type RestoreOptions } from './plan.ts';
+import { Report } from './report.ts';
+import { readTime } from './time.ts';
+
+interface Flags extends CommonOptions {
+  readonly from: string;
+  readonly config?: string;
+  readonly at?: string;
+  readonly topics?: readonly string[];
+  readonly as?: string;
+  readonly dryRun?: true;
+  readonly copy?: true;
+  readonly skipExisting?: true;
+  readonly skipActiveGroups?: true;
+  readonly keepRetention?: true;
+}
+
+/** Partitions that are filled at a time. Each holds some 20 MB. */
+const mostLanes = 4;
+
+export async function restore(command: Command, context: Context): Promise<void> {
+  const flags = command.optsWithGlobals<Flags>();
+  if (flags.as !== undefined && flags.topics?.length !== 1)
+    throw new CommandError('--as needs --topics with one topic');
+  const report = new Report(context, flags.format);
+  const at = flags.at === undefined ? null : readTime(flags.at);
+  if (at !== null) report.say(at.explanation);
+  const options: RestoreOptions = {
+    topics: flags.topics ?? null,
+    as: flags.as ?? null,
+    atMs: at?.timeMs ?? null,
+    copy: flags.copy === true,
+    skipExisting: flags.skipExisting === true,
+    skipActiveGroups: flags.skipActiveGroups === true,
+    keepRetention: flags.keepRetention === true,
+  };
+  await withPlace(flags.from, flags.config, async (place) => {
+    // A lock would create a directory whose name was mistyped.
+    if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
+    await using _lock = flags.dryRun === true ? null : await lockOf(place, report);
+    await context.withClient(command, async (client) => {
+      const plan = await makePlan(client, place, options);
+      report.plan(plan);
+      if (plan.obstacle !== null) throw new CommandError(plan.obstacle);
+      if (flags.dryRun === true) return report.end(plan, null);
+      const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+      const withLanes = (lanes: readonly Client[]): Promise<void> =>
+        lanes.length >= Math.min(mostLanes, partitionCount)
+          ? run(lanes, place, plan, report, context)
+          : context.withClient(command, (lane) => withLanes([...lanes, lane]));
+      return withLanes([client]);
+    });
+  });
+}
+
+/** Null if the place can only be read, as a snapshot or with the keys of a reader. */
+async function lockOf({ objects }: BackupPlace, report: Report): Promise<Lock | null> {
+  try {
+    return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });
+  } catch (error) {
+    if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'full')) throw error;
+    report.say(`No lock can be written, so do not prune during the restore: ${error.message}`);
+    return null;
+  }
+}
+
+async function run(lanes: readonly Client[], place: BackupPlace, plan: Plan, report: Report, context: Context) {
+  const shown = new Progress(context.streams.stderr, 'bytes copied');
+  let hasClosedTopics = false;
+  try {
+    const outcome = await carryOut(lanes, place, plan, {
+      copied: (bytes) => shown.add(bytes),
+      closed: (areClosed) => (hasClosedTopics = areClosed),
+    });
+    shown.end();
+    report.end(plan, { ...outcome, copiedBytes: shown.count });
+  } catch (error) {
+    shown.end();
+    if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to go on.');
+    throw error;
+  }
+}

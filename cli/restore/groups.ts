@@ -1,0 +1,93 @@
+/** The offsets and configurations of groups. */
+
+import { alterConfigs } from '../../client/alter-configs.ts';
+import { byTopic } from '../../client/ask-leaders.ts';
+import type { Client } from '../../client/client.ts';
+import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { refuseError } from '../../client/errors.ts';
+import { setShareGroupOffsets } from '../../client/share-groups.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { type GroupEntry, type GroupOffset, offsetAt } from '../backup/manifest.ts';
+import { patiently } from './leader.ts';
+
+export type PlannedOffset = Pick<GroupOffset, 'topic' | 'partition' | 'offset' | 'leaderEpoch' | 'metadata'>;
+
+export interface PlannedGroup {
+  readonly name: string;
+  isShare: boolean;
+  configs: Readonly<Record<string, string>>;
+  readonly offsets: PlannedOffset[];
+}
+
+/** A restored topic, by its name in the backup. */
+export type RestoredEnds = ReadonlyMap<string, { readonly name: string; readonly ends: readonly number[] }>;
+
+/** Later versions name topics by their ids. */
+const lastCommitWithNames = 9;
+
+/** Adds where the groups of one backup were in the topics that come from it. Pure. */
+export function addOffsets(
+  planned: Map<string, PlannedGroup>,
+  groups: readonly GroupEntry[],
+  topics: RestoredEnds,
+  atMs: number | null,
+): void {
+  for (const { name, type, offsets } of groups) {
+    for (const entry of offsets) {
+      const topic = topics.get(entry.topic);
+      const endOffset = topic?.ends[entry.partition];
+      const then = atMs === null ? entry.offset : offsetAt(entry, atMs);
+      if (topic === undefined || endOffset === undefined || then === null) continue;
+      const offset = Math.min(then, endOffset);
+      // The history has offsets alone.
+      const { leaderEpoch, metadata } = offset === entry.offset ? entry : { leaderEpoch: -1, metadata: '' };
+      const group = groupIn(planned, name);
+      group.isShare = type === 'share';
+      group.offsets.push({ topic: topic.name, partition: entry.partition, offset, leaderEpoch, metadata });
+    }
+  }
+}
+
+export function groupIn(planned: Map<string, PlannedGroup>, name: string): PlannedGroup {
+  const group = planned.get(name) ?? { name, isShare: false, configs: {}, offsets: [] };
+  planned.set(name, group);
+  return group;
+}
+
+/** The names of those with offsets to set that have members now. */
+export async function activeGroups(client: Client, groups: readonly PlannedGroup[]): Promise<string[]> {
+  const wanted = new Set(groups.filter(({ offsets }) => offsets.length > 0).map(({ name }) => name));
+  if (wanted.size === 0) return [];
+  const active = (await client.admin.groups()).filter(({ groupState }) => !['Empty', 'Dead'].includes(groupState));
+  return [...wanted.intersection(new Set(active.map(({ groupId }) => groupId)))].sort();
+}
+
+/** Keys that the group has by now stay as they are. The coordinator refuses offsets if the group has members. */
+export async function restoreGroup(client: Client, { name, isShare, configs, offsets }: PlannedGroup): Promise<void> {
+  const set = new Map(Object.entries(configs));
+  if (set.size > 0) {
+    const resource = { type: resourceType.group, name };
+    const [present] = await describeConfigs(client, [resource]);
+    for (const each of present!) if (each.configSource === configSource.group) set.delete(each.name);
+    await alterConfigs(client, resource, { set });
+  }
+  if (offsets.length > 0) await patiently(() => (isShare ? setShareGroupOffsets : commit)(client, name, offsets));
+}
+
+async function commit(client: Client, group: string, offsets: readonly PlannedOffset[]): Promise<void> {
+  const topics = [...byTopic(offsets)].map(([name, own]) => ({
+    name,
+    partitions: own.map(({ partition, offset, leaderEpoch, metadata }) => ({
+      partitionIndex: partition,
+      committedOffset: BigInt(offset),
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: metadata,
+    })),
+  }));
+  const request = { groupId: group, generationIdOrMemberEpoch: -1, memberId: '', topics };
+  const options = { coordinatorOf: { group }, newestVersion: lastCommitWithNames, isRepeatable: true };
+  for (const { name, partitions } of (await client.call(apiKey.OffsetCommit, request, options)).topics) {
+    for (const each of partitions)
+      refuseError(each.errorCode, `offset of ${name}-${each.partitionIndex} for group ${group}`);
+  }
+}

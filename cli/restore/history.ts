@@ -1,0 +1,51 @@
+/** The records of one partition in one or two backups. */
+import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
+import type { OpenTransaction, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
+
+export interface History {
+  readonly startOffset: number;
+  /** Exclusive. */
+  readonly endOffset: number;
+  /** The records below were written before the time of the restore, whatever their timestamps say. */
+  readonly certainOffset: number;
+  /** By rising end. Where two backups meet, a segment may begin within the one before, or after a gap. */
+  readonly segments: readonly SegmentEntry[];
+  readonly openTransactions: readonly OpenTransaction[];
+  readonly leaderEpoch: number;
+}
+
+/** `isCertain`: the backup is from before the time of the restore. */
+export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
+  const { startOffset, endOffset, segments, openTransactions, leaderEpoch } = entry;
+  const certainOffset = isCertain ? endOffset : startOffset;
+  return { startOffset, endOffset, certainOffset, segments, openTransactions, leaderEpoch };
+}
+
+/**
+ * For a time between two backups. The later one alone would lack what compaction, retention or a deletion of records
+ * took away after that time.
+ */
+export function joined(before: PartitionEntry, after: PartitionEntry): History {
+  const later = historyOf(after, false);
+  const lastOffset = before.endOffset - 1;
+  const isInBoth = lastOffset >= Math.max(before.startOffset, after.startOffset);
+  const hasDiverged = isInBoth && epochAt(before.segments, lastOffset) !== epochAt(after.segments, lastOffset);
+  // An unclean election has replaced records.
+  if (hasDiverged || after.endOffset < before.endOffset) return later;
+  const segments = [...before.segments, ...after.segments.filter(({ endOffset }) => endOffset > lastOffset)];
+  return { ...later, startOffset: before.startOffset, certainOffset: before.endOffset, segments };
+}
+
+/** Where each leader epoch of the segments begins. */
+export function epochsOf(segments: readonly SegmentEntry[]): SegmentEpoch[] {
+  const epochs: SegmentEpoch[] = [];
+  for (const { leaderEpochs } of segments) {
+    for (const each of leaderEpochs) if (each.epoch > (epochs.at(-1)?.epoch ?? -1)) epochs.push(each);
+  }
+  return epochs;
+}
+
+/** 0 if the segments do not tell. */
+export function epochAt(segments: readonly SegmentEntry[], offset: number): number {
+  return epochsOf(segments).findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? 0;
+}

@@ -1,0 +1,77 @@
+/** What a restore prints: its plan first, and a summary at the end. */
+import { bytesText, counted } from '../backup/open-place.ts';
+import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
+import type { Outcome } from './carry-out.ts';
+import { contentsOf, type Plan, type PlannedTopic } from './plan.ts';
+import { timeText } from './time.ts';
+
+export class Report {
+  private readonly context: Context;
+  private readonly isJson: boolean;
+  private readonly beganMs = performance.now();
+
+  constructor(context: Context, format: CommonOptions['format']) {
+    this.context = context;
+    this.isJson = format === 'json';
+  }
+
+  /** With JSON, standard output has that alone. */
+  say(text: string): void {
+    this.context.streams[this.isJson ? 'stderr' : 'stdout'].write(`${printable(text)}\n`);
+  }
+
+  plan(plan: Plan): void {
+    this.say(`Plan: ${contentsText(plan)}.`);
+    if (!this.isJson && plan.topics.length > 0) {
+      const rows = plan.topics.map(topicRow).map(({ sizeBytes, ...row }) => ({ ...row, size: bytesText(sizeBytes) }));
+      this.context.print(rows, 'table');
+    }
+    for (const note of plan.notes) this.say(`Note: ${note}.`);
+  }
+
+  /** `outcome` is null after a dry run. */
+  end(plan: Plan, outcome: (Outcome & { readonly copiedBytes: number }) | null): void {
+    if (this.isJson) {
+      const topics = plan.topics.map((topic) => ({ ...topicRow(topic), id: outcome?.topicIds.get(topic) ?? null }));
+      const { copiedBytes = 0, pins = [] } = outcome ?? {};
+      const all = { dryRun: outcome === null, topics, ...countsOf(plan), notes: plan.notes, copiedBytes, pins };
+      this.context.say(JSON.stringify(all, null, 2));
+    } else if (outcome === null) this.say('This was a dry run: nothing was changed.');
+    if (outcome === null) return;
+    for (const [{ name, inherited, chosen }, id] of outcome.topicIds) {
+      if (inherited.topicId !== chosen.entry.id || id === chosen.entry.id) continue;
+      this.say(`Note: Topic ${name} has a new id: the old one was in use, or a broker that may know it was away.`);
+    }
+    for (const pin of outcome.pins) this.say(`Pin ${pin} keeps its backup until \`millrace backup prune --unpin\`.`);
+    const seconds = ((performance.now() - this.beganMs) / 1000).toFixed(1);
+    this.say(`Restored ${contentsText(plan)} in ${seconds} s; ${bytesText(outcome.copiedBytes)} were copied.`);
+    for (const problem of outcome.problems) this.say(problem);
+    if (outcome.problems.length > 0) this.context.status = 1;
+  }
+}
+
+function topicRow(topic: PlannedTopic) {
+  const closings = topic.partitions.flatMap(({ cut }) => cut.closings);
+  return {
+    topic: topic.name,
+    backup: topic.chosen.manifest.id,
+    state: timeText(topic.timeMs),
+    partitions: topic.partitions.length,
+    replicas: topic.replicationFactor,
+    offsets: topic.partitions.reduce((sum, { cut, records }) => sum + cut.endOffset - records.history.startOffset, 0),
+    aborted: new Set(closings.filter(({ isCommit }) => !isCommit).map(({ producerId }) => producerId)).size,
+    way: (topic.isAtOnce ? 'at once' : 'copy') + (topic.isBegun ? ', goes on' : ''),
+    sizeBytes: contentsOf(topic).totalBytes,
+  };
+}
+
+function countsOf({ groups, access }: Plan) {
+  const users = new Set(access.users.map(({ name }) => name)).size;
+  return { groups: groups.length, users, quotas: access.quotas.length, permissions: access.acls.length };
+}
+
+function contentsText(plan: Plan): string {
+  const others = Object.entries(countsOf(plan)).filter(([, count]) => count > 0);
+  const texts = others.map(([name, count]) => counted(count, name.slice(0, -1)));
+  return [counted(plan.topics.length, 'topic'), ...texts].join(', ');
+}

@@ -1,0 +1,132 @@
+/** Restores into three nodes whose leaders are killed, and into Apache Kafka, which must refuse them. */
+import assert from 'node:assert/strict';
+import { globSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { type Client, connect } from '../../../client/client.ts';
+import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { TestCluster } from '../../support/nodes/cluster.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { until } from '../../support/nodes/until.ts';
+import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import * as scene from './scene.ts';
+
+const tier = tempDirFor({ after });
+const place = join(tier, 'backups');
+const first = (topic: string) => ({ topic, partition: 0 });
+const ends: (() => Promise<void>)[] = [];
+let cluster: TestCluster;
+let client: Client;
+let millrace: MillraceHere;
+let stored: Awaited<ReturnType<typeof scene.storedOf>>;
+let committed: number[];
+
+async function leaderOf(topic: string): Promise<number> {
+  return (await client.admin.topic(topic)).partitions[0]!.leader;
+}
+
+function allInSync(topic: string): Promise<void> {
+  return until(async () =>
+    (await client.admin.topic(topic)).partitions.every((each) => each.inSyncReplicas.length === 3),
+  );
+}
+
+before(async () => {
+  const properties = {
+    'remote.log.storage.system.enable': 'true',
+    'remote.log.storage.manager.class.name': 'org.apache.kafka.server.log.remote.storage.LocalTieredStorage',
+    'rsm.config.dir': tier,
+    'rlmm.config.remote.log.metadata.topic.num.partitions': '2',
+    'transaction.state.log.num.partitions': '1',
+  };
+  cluster = await TestCluster.start(
+    [1, 2, 3].map((id) => ({ id, properties })),
+    { after: (run) => ends.push(run) },
+  );
+  client = await connect({ bootstrap: cluster.bootstrap() });
+  millrace = new MillraceHere(cluster.bootstrap());
+  await client.admin.createTopic({ name: 'source', partitions: 2, replicationFactor: 3 });
+  const history = new scene.RandomHistory(client, 'source', new SeededRandom(1));
+  for (let round = 0; round < 3; round++) {
+    await history.write(20);
+    await history.endAll();
+    for (let count = 0; count < 30; count++)
+      await scene.produce(client, first('source'), scene.batchOf([`${count}`.repeat(300_000)]));
+    // The next records get another leader epoch.
+    const leader = cluster.node(await leaderOf('source'));
+    await leader.stop();
+    await leader.start();
+    await allInSync('source');
+  }
+  await client.admin.deleteRecords([{ ...first('source'), offset: 5 }]);
+  await millrace.run(`backup create --to ${place} --segment-size 2MB`);
+  stored = await scene.storedOf(client, first('source'));
+  committed = await scene.committedOf(client, first('source'));
+});
+
+after(async () => {
+  await client.close();
+  for (const end of ends) await end();
+});
+
+/** Each node leads once, and must then serve what the source has. */
+async function checkEachLeader(topic: string): Promise<void> {
+  for (let round = 0; round < 3; round++) {
+    await allInSync(topic);
+    assert.ok(
+      JSON.stringify(await scene.storedOf(client, first(topic))) === JSON.stringify(stored),
+      'the batches are equal',
+    );
+    assert.deepEqual(await scene.committedOf(client, first(topic)), committed);
+    const leader = cluster.node(await leaderOf(topic));
+    await leader.kill();
+    await leader.start();
+  }
+}
+
+test('a restore goes on after a kill of the leader, between two runs and within one', async () => {
+  const line = `backup restore --from ${place} --topics source --as copied --copy`;
+  const file = globSync(join(place, 'segments/source-*/0/*.log')).sort()[4]!;
+  renameSync(file, `${file}.away`);
+  await millrace.run(line, 1);
+  renameSync(`${file}.away`, file);
+  const before = cluster.node(await leaderOf('copied'));
+  await before.kill();
+  await before.start();
+  await allInSync('copied');
+  const leader = cluster.node(await leaderOf('copied'));
+  const { printed, ended } = millrace.begin(line);
+  const sizeBytes = () =>
+    globSync(join(leader.directory, 'copied-0/*.log')).reduce((sum, each) => sum + statSync(each).size, 0);
+  await until(() => sizeBytes() > 15_000_000);
+  await leader.kill();
+  assert.equal(await ended, 0, printed.text);
+  await leader.start();
+  await allInSync('copied');
+  for (const node of [1, 2, 3]) {
+    assert.ok(
+      JSON.stringify(await scene.storedOf(client, first('copied'), node)) === JSON.stringify(stored),
+      `node ${node}`,
+    );
+  }
+  await checkEachLeader('copied');
+});
+
+test('after a restore at once, every replica can lead and serves the records from the backup', async () => {
+  assert.match(await millrace.run(`backup restore --from ${place} --topics source --as borrowed`), /at once/);
+  await checkEachLeader('borrowed');
+  const files = globSync(join(place, 'segments/**/*.log'));
+  await client.admin.deleteTopic('borrowed');
+  await millrace.run(`backup verify --from ${place}`);
+  assert.deepEqual(globSync(join(place, 'segments/**/*.log')), files);
+});
+
+test('Apache Kafka refuses a restore before anything is written', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const apache = await TestCluster.start([{ id: 1, of: 'apache' }], t);
+  const printed = await new MillraceHere(apache.bootstrap()).run(`backup restore --from ${place}`, 1);
+  assert.match(printed, /Broker 1 cannot restore records: it is Apache Kafka/);
+  await using theirs = await connect({ bootstrap: apache.bootstrap() });
+  assert.deepEqual(await theirs.admin.topics(), []);
+});

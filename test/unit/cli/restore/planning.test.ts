@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type {
+  GroupEntry,
+  Manifest,
+  PartitionEntry,
+  SegmentEntry,
+  TopicEntry,
+} from '../../../../cli/backup/manifest.ts';
+import { borrowable } from '../../../../cli/restore/borrow.ts';
+import { choose } from '../../../../cli/restore/choose.ts';
+import { fitted, threats } from '../../../../cli/restore/configs.ts';
+import { addOffsets, type PlannedGroup } from '../../../../cli/restore/groups.ts';
+import { historyOf, joined } from '../../../../cli/restore/history.ts';
+import { markText, readMark } from '../../../../cli/restore/progress-mark.ts';
+import { readTime } from '../../../../cli/restore/time.ts';
+
+test('a time without a zone is local, and one that does not exist is refused', (t) => {
+  const zone = process.env.TZ;
+  t.after(() => (zone === undefined ? delete process.env.TZ : (process.env.TZ = zone)));
+  process.env.TZ = 'Europe/Berlin';
+  assert.match(readTime('2026-12-24T10:15').explanation, /local time \(Europe\/Berlin\): 2026-12-24T09:15:00.000Z$/);
+  for (const text of [
+    '2026-12-24 10:15',
+    '2026-12-24T09:15:00Z',
+    '2026-12-24T14:45+0530',
+    '2026-12-24T04:15:00,0-05',
+  ]) {
+    assert.equal(readTime(text).timeMs, Date.UTC(2026, 11, 24, 9, 15), text);
+  }
+  assert.equal(readTime('2026-07-01').timeMs, Date.UTC(2026, 5, 30, 22));
+  for (const text of ['yesterday', '10:15', '1798000000000', '']) assert.throws(() => readTime(text), /is not a time/);
+  for (const text of ['2026-02-30', '2026-13-01', '2026-01-01T25:00'])
+    assert.throws(() => readTime(text), /no such time/);
+  assert.throws(() => readTime('2026-03-29T02:30'), /skipped that time/);
+});
+
+const topic = (name: string, id = name, more: Partial<TopicEntry> = {}): TopicEntry => {
+  return {
+    name,
+    id,
+    partitionCount: 1,
+    replicationFactor: 3,
+    configs: {},
+    sizeBytes: 0,
+    segmentCount: 0,
+    parts: [],
+    ...more,
+  };
+};
+
+/** Backups at the times 10, 20 …; a topic whose id is a number has had records since that time. */
+async function chosen(
+  lists: readonly (readonly TopicEntry[])[],
+  names: string[] | null,
+  atMs: number | null,
+  partial = -1,
+) {
+  const manifests = lists.map((topics, index) => {
+    return {
+      id: `b${index + 1}`,
+      takenAtMs: 10 * (index + 1),
+      topics,
+      selection: index === partial ? [] : null,
+    } as unknown as Manifest;
+  });
+  const backups = {
+    ids: manifests.map(({ id }) => id),
+    manifest: async (id: string) => manifests.find((each) => each.id === id)!,
+    hadRecords: async ({ entry }: { entry: TopicEntry }, timeMs: number) => Number(entry.id) <= timeMs,
+  };
+  const { topics, whole } = await choose(backups, names, atMs);
+  const texts = topics.map(
+    ({ entry, manifest, before }) => `${entry.name} ${before?.manifest.id ?? ''}>${manifest.id}`,
+  );
+  return [...texts, whole?.id ?? 'no access'];
+}
+
+test('a topic comes from the newest backup that has it, and a whole restore leaves deleted topics out', async () => {
+  const lists = [[topic('a'), topic('gone')], [topic('a'), topic('b')], [topic('b')]];
+  assert.deepEqual(await chosen(lists, ['gone'], null), ['gone >b1', 'no access']);
+  assert.deepEqual(await chosen(lists, null, null), ['b >b3', 'b3']);
+  assert.deepEqual(await chosen(lists, null, null, 2), ['a >b2', 'b >b3', 'b2']);
+  await assert.rejects(chosen(lists, ['c'], null), /No backup has the topic c/);
+});
+
+test('a time takes the backups on both sides of it, and the topic that had the name then', async () => {
+  const lists = [
+    [topic('a'), topic('again', '1')],
+    [topic('a'), topic('again', '17'), topic('new', '18')],
+  ];
+  assert.deepEqual(await chosen(lists, null, 15), ['a b1>b2', 'again >b1', 'b1']);
+  assert.deepEqual(await chosen(lists, null, 19), ['a b1>b2', 'again >b2', 'new >b2', 'b1']);
+  assert.deepEqual(await chosen(lists, ['a'], 5), ['a >b1', 'no access']);
+  assert.deepEqual(await chosen(lists, ['a'], 25), ['a >b2', 'no access']);
+});
+
+const segment = (startOffset: number, endOffset: number, epoch = 0): SegmentEntry => ({
+  ...{
+    segmentId: 'x',
+    startOffset,
+    endOffset,
+    sizeBytes: 100,
+    maxTimestampMs: 1,
+    hasAborts: false,
+    hasDelayMarks: false,
+  },
+  leaderEpochs: [{ epoch, startOffset }],
+  checksums: null,
+});
+
+const partition = (...segments: SegmentEntry[]): PartitionEntry => ({
+  ...{ partition: 0, leaderEpoch: 5, segments, openTransactions: [], base: { takenAtMs: 0, sizeBytes: 0 } },
+  startOffset: segments[0]!.startOffset,
+  endOffset: segments.at(-1)!.endOffset + 1,
+});
+
+const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffset }) => startOffset);
+
+test('between two backups, the earlier one gives what was deleted or compacted later', () => {
+  const before = partition(segment(0, 9), segment(10, 19));
+  const history = joined(before, partition(segment(15, 29), segment(30, 39)));
+  assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
+  assert.deepEqual(starts(history.segments), [0, 10, 15, 30]);
+  assert.deepEqual(starts(borrowable(history, 40)), [0, 10], 'segments that overlap are copied');
+  assert.deepEqual(starts(joined(before, partition(segment(0, 14), segment(15, 29, 1))).segments), [0, 15]);
+});
+
+test('only segments that are whole below the cut are borrowed', () => {
+  const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
+  assert.deepEqual(
+    [9, 10, 19, 20].map((end) => borrowable(history, end).length),
+    [0, 1, 1, 2],
+  );
+});
+
+test('a smaller cluster gets fewer replicas, and one without a tier none of its keys', () => {
+  const configs = {
+    'min.insync.replicas': '2',
+    'remote.storage.enable': 'true',
+    'local.retention.ms': '1',
+    'segment.ms': '9',
+  };
+  const small = fitted(topic('a', 'a', { configs }), 1, false);
+  assert.deepEqual([small.replicationFactor, small.notes.length], [1, 3]);
+  assert.deepEqual(Object.fromEntries(small.configs), { 'min.insync.replicas': '1', 'segment.ms': '9' });
+  const same = fitted(topic('a', 'a', { configs }), 5, true);
+  assert.deepEqual([same.replicationFactor, Object.fromEntries(same.configs), same.notes], [3, configs, []]);
+});
+
+test('limits of retention are raised only if they would delete restored records', () => {
+  const hourMs = 3_600_000;
+  const raised = (policy: string, ageMs: number, sizeBytes: number) => {
+    const values = {
+      'cleanup.policy': policy,
+      'retention.ms': `${hourMs}`,
+      'retention.bytes': '100',
+      'segment.bytes': '50',
+    };
+    const found = threats(new Map(Object.entries(values)), { oldestMs: 1e12 - ageMs, sizeBytes }, 1e12);
+    return found.map(({ key, value }) => `${key}=${value}`);
+  };
+  assert.deepEqual(raised('delete', hourMs, 150), []);
+  assert.deepEqual(raised('compact,delete', 2 * hourMs, 151), [`retention.ms=${26 * hourMs}`, 'retention.bytes=251']);
+  assert.deepEqual(raised('compact', 2 * hourMs, 151), []);
+});
+
+test('a group goes on where it was at the time, and never beyond the restored end', () => {
+  const history = [
+    { timeMs: 10, offset: 3 },
+    { timeMs: 20, offset: 8 },
+  ];
+  const entry = {
+    topic: 'a',
+    partition: 0,
+    offset: 9,
+    leaderEpoch: 2,
+    metadata: 'm',
+    timeMs: 30,
+    logOffset: 0,
+    history,
+  };
+  const groups: GroupEntry[] = [
+    { name: 'g', type: 'classic', configs: {}, offsets: [entry, { ...entry, topic: 'other' }] },
+  ];
+  const at = (atMs: number | null, end: number) => {
+    const planned = new Map<string, PlannedGroup>();
+    addOffsets(planned, groups, new Map([['a', { name: 'b', ends: [end] }]]), atMs);
+    return planned.get('g')?.offsets.map((each) => `${each.topic} ${each.offset} ${each.leaderEpoch} ${each.metadata}`);
+  };
+  assert.deepEqual([at(null, 9), at(15, 9), at(25, 6), at(5, 9)], [['b 9 2 m'], ['b 3 -1 '], ['b 6 -1 '], undefined]);
+});
+
+test('the mark of a restore is read as it was written', () => {
+  const id = '20261225T211300123Z-1a2b3c';
+  const mark = { backupId: id, topic: 'a', atMs: 5, newestId: id, isAtOnce: true };
+  assert.deepEqual(readMark(markText(mark)), mark);
+  assert.equal(readMark('../x a end y copy'), null);
+});

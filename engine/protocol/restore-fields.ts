@@ -62,7 +62,7 @@ export interface RestoreAnswer {
   readonly isReplicated: boolean;
 }
 
-export function hasRestoreField(fields: Fields): boolean {
+export function hasRestoreField(fields: Fields = []): boolean {
   return fields.some((field) => field.tag === tag);
 }
 
@@ -89,7 +89,7 @@ export function restoredTopicField({ topicId, leaderEpoch, nextProducerId }: Res
   });
 }
 
-export function readRestoredTopic(fields: Fields): RestoredTopic | null {
+export function readRestoredTopic(fields: Fields = []): RestoredTopic | null {
   return read(fields, (reader) => ({
     topicId: reader.uuid(),
     leaderEpoch: reader.int32(),
@@ -131,7 +131,7 @@ function readTiered(reader: Reader): TieredBeginning | null {
 }
 
 /** Its bytes are copies. */
-export function readRestoreStep(fields: Fields): RestoreStep | null {
+export function readRestoreStep(fields: Fields = []): RestoreStep | null {
   return read(fields, (reader) => ({
     topic: reader.string(true),
     partition: reader.int32(),
@@ -175,7 +175,7 @@ export function restoredKeysField({ iterations, storedKey, serverKey }: Restored
   });
 }
 
-export function readRestoredKeys(fields: Fields): RestoredKeys | null {
+export function readRestoredKeys(fields: Fields = []): RestoredKeys | null {
   return read(fields, (reader) => ({
     iterations: reader.int32(),
     storedKey: new Uint8Array(reader.bytes(true)),

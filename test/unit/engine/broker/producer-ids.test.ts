@@ -86,3 +86,15 @@ test('the queue has an end', () => {
   take();
   assert.deepEqual(taken, [errorCode.COORDINATOR_LOAD_IN_PROGRESS]);
 });
+
+test('after a discard, no id comes from a block that was asked for before it', () => {
+  const { ids, taken, take, give } = setUp();
+  take();
+  give(0n, 1000);
+  ids.discard();
+  take();
+  ids.discard();
+  give(1000n, 1000);
+  give(9000n, 1000);
+  assert.deepEqual(taken, [0n, 9000n]);
+});

@@ -27,15 +27,14 @@ export function evaluateInTier(
   const page = tierPage(partition, offset, maxBytes, reader.readCommitted);
   if (typeof page === 'number') failEntry(words, at, page);
   if (page === null || typeof page === 'number') return null;
-  const { firstBatchBytes } = partOf(page, offset, 0, false);
+  const { bytes, firstBatchBytes } = partOf(page, offset, maxBytes, false);
   if (firstBatchBytes === 0) {
     partition.host.tier?.served(partition, page, page.upTo);
     putWide(words, at + fetchEntry.fetchOffset, page.upTo);
     words[at + fetchEntry.lastFetchedEpoch] = -1;
     return 'skipped';
   }
-  // More follows the page, so a fetch with min_bytes has nothing to wait for.
-  words[at + fetchEntry.readable] = Math.max(maxBytes, 1);
+  words[at + fetchEntry.readable] = Math.max(bytes.length > 0 ? bytes.length : maxBytes, 1);
   words[at + fetchEntry.firstBatch] = firstBatchBytes;
   return page;
 }

@@ -59,7 +59,7 @@ export class FetchGroup {
    * do that.
    */
   private readonly lent: Map<number, LentRange> | undefined;
-  /** True if an entry has an error or a divergence, which must be answered at once. */
+  /** True if an entry has an error, a divergence or records of the tier, which must be answered at once. */
   mustAnswer = false;
   readable = 0;
 
@@ -162,10 +162,9 @@ export class FetchGroup {
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
       const partition = this.partitions[index];
-      if (partition !== undefined) this.evaluateOne(at, partition);
-      if (mustTell(this.words, at)) {
-        this.mustAnswer = true;
-      }
+      const page = partition === undefined ? null : this.evaluateOne(at, partition);
+      // A page does not grow, so a fetch with min_bytes has nothing to wait for.
+      if (page !== null || mustTell(this.words, at)) this.mustAnswer = true;
       this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, mostReadable);
     }
   }

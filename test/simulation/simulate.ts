@@ -1,6 +1,7 @@
 import { offsetsTopic } from '../../engine/broker/group-questions.ts';
 import { transactionTopic } from '../../engine/broker/transaction-questions.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { remoteMetadataTopic } from '../../engine/remote/metadata-records.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 import { areReplicasEven, checkReplicas } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';
@@ -334,6 +335,9 @@ class Simulation {
     const hasGroups = setup.groups + setup.transactions > 0;
     if (hasGroups && !setup.hasOwnOffsetsTopic) topics.push({ ...internal, name: offsetsTopic });
     if (setup.transactions > 0 && !setup.hasOwnOffsetsTopic) topics.push({ ...internal, name: transactionTopic });
+    // Its records are kept elsewhere, but its leaders have work to do.
+    if (this.#tiering !== undefined)
+      topics.push({ ...wanted, name: remoteMetadataTopic, numPartitions: 2, configs: [] });
     for (const { id } of nodes) {
       const request = { topics, timeoutMs: 2_000, validateOnly: false };
       this.#client.ask(id, apiKey.CreateTopics, 7, request, () => {});

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../engine/base/clock.ts';
-import type { StoreFailure } from '../../../engine/base/object-store.ts';
+import { type Body, type StopSignal, StoreError, type StoreFailure } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
 import { Catalogue } from '../../../engine/remote/catalogue.ts';
@@ -12,6 +12,15 @@ import type { Cluster } from '../cluster/cluster.ts';
 
 const failures: readonly StoreFailure[] = ['forbidden', 'full', 'throttled', 'unreachable'];
 const restartMs = 700;
+
+/** Looks whether a write has arrived, as the stores for S3 and directories do. */
+class ConfirmingBucket extends MemoryBucket {
+  override async put(key: string, body: Body, signal?: StopSignal): Promise<number> {
+    const sizeBytes = await super.put(key, body, signal);
+    if ((await this.head(key, signal))?.sizeBytes === sizeBytes) return sizeBytes;
+    throw new StoreError('damaged', `${key} was written, and is not there`);
+  }
+}
 
 /**
  * The bucket and `__remote_log_metadata`, which all nodes share. Each call takes time, may fail before or after it has
@@ -50,7 +59,7 @@ export class TierWorld {
 
   /** `clock` belongs to one life of the node, so calls of a dead process never end. */
   storeOf(nodeId: number, clock: Clock): SegmentStore {
-    const bucket = Object.assign(new MemoryBucket(() => clock.wallMs()), { contents: this.bucket.contents });
+    const bucket = Object.assign(new ConfirmingBucket(() => clock.wallMs()), { contents: this.bucket.contents });
     bucket.pieceBytes = 300;
     bucket.fault = async (call) => {
       await this.step(nodeId, clock);

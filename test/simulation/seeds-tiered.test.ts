@@ -1,0 +1,16 @@
+import { test } from 'node:test';
+import { byLength } from '../support/nodes/run-length.ts';
+import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { range } from './run-seeds.ts';
+
+const kinds = [
+  { name: 'plain records', seeds: byLength(2, 300), kind: {} },
+  { name: 'transactions', seeds: byLength(3, 300), kind: { withTransactions: true } },
+  { name: 'a share group', seeds: byLength(1, 60), kind: { withShares: true } },
+  { name: 'delayed records', seeds: byLength(1, 60), kind: { withDelays: true } },
+];
+
+for (const { name, seeds, kind } of kinds) {
+  test(`the tier loses nothing, changes nothing and keeps no orphans, with ${name}: seeds 1 to ${seeds}`, (t) =>
+    assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
+}

@@ -1,0 +1,42 @@
+/** One node that tiers into a MinIO server on the same machine. */
+import type { ObjectStore } from '../../engine/base/object-store.ts';
+import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
+import { TestConnection } from '../../test/support/clients/test-connection.ts';
+import { eagerTier } from '../../test/support/clients/tier-calls.ts';
+import { startMillrace } from '../../test/support/nodes/millrace.ts';
+import { startS3Server } from '../../test/support/nodes/s3-server.ts';
+import type { Options } from '../options.ts';
+
+export const shape = { recordBytes: 1000, batchBytes: 64 * 1024 };
+export const segmentBytes = 64 * 1024 * 1024;
+
+const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
+
+export function roundCountOf(options: Options): number {
+  return isGiven('--rounds') ? options.rounds : 5;
+}
+
+export function secondsOf(options: Options): number {
+  return isGiven('--seconds') ? options.seconds : 3;
+}
+
+export async function startStage(options: Options, ends: AsyncDisposableStack) {
+  const server = await startS3Server({ skip: () => {} });
+  if (server === null) throw new Error('minio is not installed');
+  ends.defer(() => server.stop());
+  const bucket = await server.newBucket();
+  const own = { 'log.segment.delete.delay.ms': '0', ...options.properties };
+  const properties = { ...eagerTier, ...server.brokerProperties(bucket), ...own };
+  const node = await startMillrace({ properties }, { after: (end) => ends.defer(end) });
+  const wire = await TestConnection.connect(node.port);
+  ends.defer(() => wire.close());
+  return { server, bucket, node, wire };
+}
+
+export type Stage = Awaited<ReturnType<typeof startStage>>;
+
+export function bucketOf({ server, bucket }: Stage, ends: AsyncDisposableStack): ObjectStore {
+  const { objects } = openSegmentStore(new Map(Object.entries(server.brokerProperties(bucket))));
+  ends.defer(() => objects.close());
+  return objects;
+}

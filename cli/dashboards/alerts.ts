@@ -127,6 +127,14 @@ export const alerts: readonly Alert[] = [
     action: 'Delete groups that are out of use, or raise millrace.metrics.lag.offsets.max and restart the node.',
   },
   {
+    name: 'MillraceTierFailing',
+    severity: 'warning',
+    expression: 'millrace_tier_failing > 0',
+    forMinutes: 10,
+    summary: 'Tiered storage fails on {{ $labels.instance }} ({{ $labels.work }}); without copies its disks fill up.',
+    action: 'Run `millrace status`, which says why.',
+  },
+  {
     name: 'MillraceBackupLate',
     severity: 'critical',
     // The look back keeps the alert alive when the command is dead and reports nothing.

@@ -54,7 +54,9 @@ export function sizeThreadPool(config: BrokerConfig): void {
   const disks = config.logDirs.length * (shardCount(config, navigator.hardwareConcurrency) + 1);
   // A cleaning has one operation in flight.
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.mostThreads);
-  process.env.UV_THREADPOOL_SIZE = String(threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings);
+  // A tier in a directory that hangs holds three, and a copy reads with one.
+  const ofTier = config.values.boolean('remote.log.storage.system.enable') ? 4 : 0;
+  process.env.UV_THREADPOOL_SIZE = String(threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings + ofTier);
   const { execPath, execArgv, argv, env } = process;
   if (!loadsModules.test([env.NODE_OPTIONS, ...execArgv].join(' ')) || process.execve === undefined) return;
   process.execve(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);

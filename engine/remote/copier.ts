@@ -1,4 +1,5 @@
 import { type ByteStream, StoreError } from '../base/object-store.ts';
+import { markedSegmentId } from '../base/segment-mark.ts';
 import { formatEpochs } from '../log/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
 import { randomUuid } from '../protocol/uuid.ts';
@@ -11,6 +12,7 @@ import { type RemoteSegment, segmentState } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
 import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
+import { Watchdog } from './watchdog.ts';
 
 /** A copy that has begun and not finished. It is tried again under the same id, so failures leave nothing behind. */
 export interface Attempt {
@@ -59,27 +61,10 @@ export class Copier {
   }
 
   private async copy(link: Link, view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<void> {
-    const { store, metadata, counts, clock, logger } = this.parts;
+    const { metadata, counts, clock, logger } = this.parts;
     const started = await this.announce(view, sealed, attempt);
     counts.add(started.topic, 'copyRequests');
-    const customMetadata = await store.copy(
-      { ...started, leaderEpochs: started.epochs },
-      {
-        log: this.records(link, view.term, sealed),
-        offset: sealed.offsetIndex,
-        time: sealed.timeIndex,
-        transaction: sealed.transactionIndex,
-        producerSnapshot: sealed.producerSnapshot,
-        leaderEpoch: formatEpochs(epochsBetween(view.epochs, 0, sealed.nextOffset)),
-      },
-    );
-    const finished = { ...started, customMetadata, state: segmentState.copyFinished, eventTimestampMs: clock.wallMs() };
-    const mostBytes = this.parts.settings().number('remote.log.metadata.custom.metadata.max.bytes');
-    if (customMetadata !== null && customMetadata.length > mostBytes) {
-      const key = 'remote.log.metadata.custom.metadata.max.bytes';
-      throw new Error(`the store's metadata for a segment has ${customMetadata.length} bytes, more than ${key}`);
-    }
-    await this.verify(finished);
+    const finished = await Watchdog.watch(clock, (watchdog) => this.write(link, view, sealed, started, watchdog));
     // A follower may have cut the file while it was read.
     if (await link.call(services.confirm, view.term)) await metadata.publish(started, [changeEvent(finished)]);
     else await this.abandon(finished, attempt);
@@ -91,13 +76,34 @@ export class Copier {
     logger.info({ partition: nameOf(started), startOffset, endOffset, sizeBytes, segmentId }, 'a segment was tiered');
   }
 
-  /** The copy on disk may be deleted once the segment is finished, so the store's word is not enough. */
-  private async verify(segment: RemoteSegment): Promise<void> {
-    const { objects } = this.parts.store;
-    for (const key of this.parts.store.keysOf(segment)) {
-      if ((await objects.head(key)) !== null) continue;
-      throw new StoreError('damaged', `${objects.address}${key} was written, but is not there`);
+  private async write(
+    link: Link,
+    view: services.LogView,
+    sealed: SealedSegment,
+    started: RemoteSegment,
+    watchdog: Watchdog,
+  ): Promise<RemoteSegment> {
+    const { store, clock, settings } = this.parts;
+    const content = {
+      log: this.records(link, view.term, sealed, watchdog),
+      offset: sealed.offsetIndex,
+      time: sealed.timeIndex,
+      transaction: sealed.transactionIndex,
+      producerSnapshot: sealed.producerSnapshot,
+      leaderEpoch: formatEpochs(epochsBetween(view.epochs, 0, sealed.nextOffset)),
+    };
+    const customMetadata = await store.copy({ ...started, leaderEpochs: started.epochs }, content, watchdog);
+    const limit = 'remote.log.metadata.custom.metadata.max.bytes';
+    if (customMetadata !== null && customMetadata.length > settings().number(limit)) {
+      throw new Error(`the store's metadata for a segment has ${customMetadata.length} bytes, more than ${limit}`);
     }
+    const finished = { ...started, customMetadata, state: segmentState.copyFinished, eventTimestampMs: clock.wallMs() };
+    // The copy on disk may be deleted once the segment is finished, so the store's word is not enough.
+    for (const key of store.keysOf(finished)) {
+      if ((await store.objects.head(key, watchdog)) !== null) continue;
+      throw new StoreError('damaged', `${store.objects.address}${key} was written, but is not there`);
+    }
+    return finished;
   }
 
   /** Only this broker could finish the copy, so it may also delete it. */
@@ -129,7 +135,7 @@ export class Copier {
     const { topic, topicId, partition } = view.term;
     const segment: RemoteSegment = {
       ...{ topic, topicId, partition, startOffset, endOffset, sizeBytes, maxTimestampMs, epochs },
-      segmentId: randomUuid(random),
+      segmentId: markedSegmentId(randomUuid(random), view.clusterId, view.term.leaderEpoch),
       isTransactionIndexEmpty: sealed.transactionIndex === null,
       customMetadata: null,
       state: segmentState.copyStarted,
@@ -141,7 +147,7 @@ export class Copier {
     return segment;
   }
 
-  private async *records(link: Link, term: services.Term, sealed: SealedSegment): ByteStream {
+  private async *records(link: Link, term: services.Term, sealed: SealedSegment, watchdog: Watchdog): ByteStream {
     const { readSegment, counts, clock } = this.parts;
     const { baseOffset, nextOffset, sizeBytes } = sealed;
     const ofSegment = { ...term, segment: { baseOffset, nextOffset, sizeBytes } };
@@ -153,8 +159,10 @@ export class Copier {
           if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term))) throw new Overtaken();
           confirmedMs = clock.monotonicMs();
         }
+        watchdog.suspend();
         const waitedMs = await this.pace.take(piece.length);
         counts.copyThrottledMs += waitedMs;
+        watchdog.restart();
         yield piece;
       }
     } catch (error) {

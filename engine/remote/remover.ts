@@ -2,6 +2,7 @@ import { changeEvent } from './metadata-records.ts';
 import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
 import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
+import { Watchdog } from './watchdog.ts';
 
 /** The objects of this many segments are deleted before the catalogue is told, and other work gets a turn. */
 const segmentsAtOnce = 256;
@@ -51,11 +52,11 @@ export class Remover {
   }
 
   /** The store leaves the objects of a borrowed segment alone. */
-  async deleteObjects(segment: RemoteSegment): Promise<void> {
-    const { store, counts } = this.parts;
+  private async deleteObjects(segment: RemoteSegment): Promise<void> {
+    const { store, counts, clock } = this.parts;
     counts.add(segment.topic, 'deleteRequests');
     try {
-      await store.delete(segment);
+      await Watchdog.watch(clock, (watchdog) => store.delete(segment, watchdog));
     } catch (error) {
       counts.add(segment.topic, 'deleteErrors');
       throw error;

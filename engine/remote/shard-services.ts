@@ -28,6 +28,7 @@ export interface Term extends TieredPartition {
 
 export interface LogView extends Lineage {
   readonly term: Term;
+  readonly clusterId: string;
   readonly isLeader: boolean;
   readonly logStartOffset: number;
   readonly localLogStartOffset: number;

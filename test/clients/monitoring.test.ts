@@ -6,3 +6,4 @@ import './monitoring/telemetry.ts';
 import './monitoring/debug-bundle.ts';
 import './monitoring/alerts.ts';
 import './monitoring/backup-alert.ts';
+import './monitoring/tier-alert.ts';

@@ -22,6 +22,7 @@ export interface FilterOptions {
   readonly lastRecords: ReadonlyMap<ProducerKey, LastRecord>;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  readonly keepsTombstones: boolean;
   readonly checksum: Checksum;
   readonly compression: Compression;
 }
@@ -52,11 +53,11 @@ export class BatchFilter {
    * the end of the segment, and stays even without records.
    */
   filter(bytes: Uint8Array, at: number, isLast: boolean): Promise<Uint8Array> | Uint8Array | null {
-    const { transactions, nowMs, deleteRetentionMs } = this.#options;
+    const { transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;
     const isControl = batchIsControl(bytes, at);
     const isOver = isControl ? transactions.endsNothing(bytes, at) : transactions.isAborted(bytes, at);
     const horizonMs = batchHasDeleteHorizon(bytes, at) ? batchBaseTimestamp(bytes, at) : null;
-    const isPastHorizon = horizonMs !== null && horizonMs <= nowMs;
+    const isPastHorizon = horizonMs !== null && horizonMs <= nowMs && !keepsTombstones;
     const isDiscarded = isOver && (!isControl || isPastHorizon);
     const isKeptEmpty = isLast || this.#isLastOfProducer(bytes, at, isControl);
     if (isDiscarded) return isKeptEmpty ? this.#empty(bytes, at) : null;

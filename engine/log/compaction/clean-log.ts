@@ -94,8 +94,17 @@ class Cleaning {
       request.segments.filter(({ baseOffset }) => baseOffset < endOffset),
     );
     const transactions = new TransactionTracker(request.aborted, (aborted) => this.#writer?.noteAbort(aborted));
-    const { lastRecords, nowMs, deleteRetentionMs } = request;
-    const options = { map, transactions, lastRecords, nowMs, deleteRetentionMs, checksum, compression };
+    const { lastRecords, nowMs, deleteRetentionMs, keepsTombstones } = request;
+    const options = {
+      map,
+      transactions,
+      lastRecords,
+      nowMs,
+      deleteRetentionMs,
+      keepsTombstones,
+      checksum,
+      compression,
+    };
     const filter = new BatchFilter(options);
     for (const group of groupSegments(sized, request)) await this.#cleanGroup(group, filter);
     return Math.max(endOffset, request.firstDirtyOffset);

@@ -43,6 +43,8 @@ export interface CleaningRequest extends CleaningSettings {
   /** Wall clock, by which old tombstones are removed. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  /** Older records may lie in the tier, where no cleaning reaches them: tombstones and markers stay. */
+  readonly keepsTombstones: boolean;
   readonly segmentBytes: number;
   readonly segmentIndexBytes: number;
   readonly indexIntervalBytes: number;

@@ -132,6 +132,7 @@ function requestOf(state: LogState, plan: CleaningPlan, settings: CleaningSettin
     firstDirtyOffset,
     nowMs: state.environment.clock.wallMs(),
     deleteRetentionMs,
+    keepsTombstones: state.config.isTiered,
     segmentBytes,
     segmentIndexBytes,
     indexIntervalBytes,

@@ -165,6 +165,7 @@ export class ShardTier {
       return reply(null, {
         ...{ epochs: [...epochs], logEndOffset, logStartOffset, localLogStartOffset },
         term: { ...name, leaderEpoch: partition.leaderEpoch },
+        clusterId: this.parts.cluster().clusterId,
         isLeader: partition.role === 'leader',
         rules: { retentionMs, retentionBytes, cleanupDelete, isCopyDisabled },
       });

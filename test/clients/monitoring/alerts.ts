@@ -196,7 +196,8 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
   assert.deepEqual(untried, [
     ...(ballast === null ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryOffline'] : []),
     ...(killsShard ? [] : ['MillraceShardDied']),
-    // backup-alert.ts has this one.
+    // tier-alert.ts and backup-alert.ts have these.
+    'MillraceTierFailing',
     'MillraceBackupLate',
   ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');

@@ -1,0 +1,197 @@
+/** One partition's leader as a model, a real `Tier` beside it, and a bucket and a topic in memory. */
+import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
+import type { Clock } from '#engine/base/clock.ts';
+import { readAll } from '#engine/base/object-store.ts';
+import { LocalLayout } from '#engine/buckets/local-layout.ts';
+import type { SegmentBounds } from '#engine/log/sealed-segments.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { Catalogue } from '#engine/remote/catalogue.ts';
+import type { Link } from '#engine/remote/link.ts';
+import { decodeRemoteEvent } from '#engine/remote/metadata-records.ts';
+import type { ListedSegment } from '#engine/remote/partition-catalogue.ts';
+import { segmentState } from '#engine/remote/segment-metadata.ts';
+import * as services from '#engine/remote/shard-services.ts';
+import { Tier } from '#engine/remote/tier.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import { linkedPair, MemoryMetadataTopic } from '../../../support/worlds/memory-metadata-topic.ts';
+import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
+
+export const partition = { topic: 'orders', topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 };
+const intervalMs = 1000;
+const config = parseBrokerConfig(
+  new Map([
+    ...builtInProperties(),
+    ['remote.log.manager.task.interval.ms', String(intervalMs)],
+    ['rlmm.config.remote.log.metadata.topic.num.partitions', '1'],
+  ]),
+);
+
+/** A record is one byte, which tells its offset. */
+function records(baseOffset: number, length: number): Uint8Array {
+  return Uint8Array.from({ length }, (_, at) => (baseOffset + at) % 251);
+}
+
+export class TierWorld {
+  readonly clock = new SteppedClock();
+  readonly logger = new MemoryLogger();
+  readonly bucket = new MemoryBucket();
+  readonly store = new LocalLayout(this.bucket);
+  readonly topic = new MemoryMetadataTopic(() => this.controllerOffset);
+  private readonly random = new SeededRandom(1);
+  tier!: Tier;
+
+  /** Sealed segments on disk. Each is deleted as soon as the tier says that it may be. */
+  onDisk: SegmentBounds[] = [];
+  logStartOffset = 0;
+  logEndOffset = 0;
+  epochs = [{ epoch: 0, startOffset: 0 }];
+  isLeader = true;
+  fate: services.Fate = 'kept';
+  fateOfOthers: services.Fate = 'kept';
+  rules = { retentionMs: -1, retentionBytes: -1, cleanupDelete: true, isCopyDisabled: false };
+  dynamicConfigs: [string, string][] = [];
+  controllerOffset = 0;
+  imageOffset = 0;
+
+  /** The moments before and after each write to the bucket or the topic are steps. The thread dies at one of them. */
+  stepCount = 0;
+  diesAtStep = -1;
+  private life = { isOver: true };
+
+  seal(recordCount: number, segmentCount = 1): void {
+    for (let left = segmentCount; left > 0; left--) {
+      const baseOffset = this.logEndOffset;
+      this.logEndOffset += recordCount;
+      this.onDisk.push({ baseOffset, nextOffset: this.logEndOffset, sizeBytes: recordCount });
+    }
+  }
+
+  /** Lets so many intervals pass. A thread that is dead starts again. */
+  async run(rounds: number): Promise<void> {
+    for (let round = 0; round < rounds; round++) {
+      if (this.life.isOver) this.start();
+      this.clock.advance(intervalMs);
+      do await setImmediate();
+      while (this.clock.fireDue());
+    }
+  }
+
+  kill(): void {
+    this.life.isOver = true;
+  }
+
+  /** As a broker would find them that starts now. */
+  get segments(): readonly ListedSegment[] {
+    const catalogue = new Catalogue();
+    for (const { startOffset, values } of this.topic.partitions) {
+      for (const [at, value] of values.entries()) catalogue.replay(decodeRemoteEvent(value), startOffset + at);
+    }
+    return catalogue.of(partition)?.segments ?? [];
+  }
+
+  get ranges(): string[] {
+    return this.segments.map(({ startOffset, endOffset }) => `${startOffset}-${endOffset}`);
+  }
+
+  private get localLogStartOffset(): number {
+    return Math.max(this.logStartOffset, this.onDisk[0]?.baseOffset ?? this.logEndOffset);
+  }
+
+  /** Each record from the log start on is on disk, or whole in a finished segment. */
+  async assertNothingLost(): Promise<void> {
+    const { segments, localLogStartOffset } = this;
+    for (let offset = this.logStartOffset; offset < localLogStartOffset; ) {
+      const segment = segments.find(
+        (each) => each.state === segmentState.copyFinished && each.startOffset <= offset && offset <= each.endOffset,
+      );
+      assert.ok(segment !== undefined, `offset ${offset} is lost`);
+      const bytes = await readAll(this.store.fetch(segment, { startBytes: 0 }), 1 << 20, 'a segment');
+      assert.deepEqual([...bytes], [...records(segment.startOffset, segment.sizeBytes)]);
+      offset = segment.endOffset + 1;
+    }
+  }
+
+  /** All segments are finished, and the bucket has their objects and no others. */
+  assertTidy(): void {
+    const { segments } = this;
+    assert.ok(segments.every(({ state }) => state === segmentState.copyFinished));
+    const keys = segments.flatMap((segment) => this.store.keysOf(segment));
+    assert.deepEqual([...this.bucket.contents.keys()].sort(), keys.sort());
+  }
+
+  private start(): void {
+    const life = { isOver: false };
+    this.life = life;
+    const clock: Clock = {
+      wallMs: () => this.clock.wallMs(),
+      monotonicMs: () => this.clock.monotonicMs(),
+      schedule: (ms, fire) => this.clock.schedule(ms, () => life.isOver || fire()),
+    };
+    const step = async (): Promise<void> => {
+      life.isOver ||= this.stepCount++ === this.diesAtStep;
+      if (life.isOver) await new Promise(() => {});
+    };
+    const mortal = <T extends object>(target: T, writes: readonly string[]): T =>
+      new Proxy(target, {
+        get: (_, name) => {
+          const member = Reflect.get(target, name);
+          if (typeof member !== 'function') return member;
+          if (!writes.includes(String(name))) return member.bind(target);
+          return (...all: unknown[]) => step().then(() => member.apply(target, all).finally(step));
+        },
+      });
+    const { ofShard, ofTier } = linkedPair(clock);
+    this.serve(ofShard);
+    this.tier = new Tier(config, [ofTier], {
+      ...{ clock, checksum, compression, random: this.random, logger: this.logger },
+      store: new LocalLayout(mortal(this.bucket, ['put', 'delete'])),
+      topic: mortal(this.topic, ['append', 'deleteBefore']),
+      readSegment: async function* ({ path, sizeBytes }) {
+        yield records(Number(path), sizeBytes);
+      },
+    });
+    ofShard.open();
+    this.tier.start();
+  }
+
+  private serve(link: Link): void {
+    const leaderEpoch = (): number => this.epochs.at(-1)!.epoch;
+    const leads = (term: services.Term): boolean => this.isLeader && term.leaderEpoch === leaderEpoch();
+    link.serveAsync(services.survey, async () => ({
+      replicas: this.fate === 'kept' ? [partition] : [],
+      ...{ hasTieredTopics: true, brokerCount: 1, ledMetadataPartitions: [0] },
+      dynamicConfigs: { cluster: this.dynamicConfigs, broker: [] },
+    }));
+    link.serveAsync(services.fatesOf, async (all) => ({
+      imageOffset: this.imageOffset,
+      fates: all.map(({ topicId }) => (topicId === partition.topicId ? this.fate : this.fateOfOthers)),
+    }));
+    link.serveAsync(services.look, async () => {
+      const { isLeader, rules, logStartOffset, localLogStartOffset, logEndOffset, epochs } = this;
+      const term = { ...partition, leaderEpoch: leaderEpoch() };
+      return { term, clusterId: 'test', isLeader, rules, logStartOffset, localLogStartOffset, logEndOffset, epochs };
+    });
+    link.serveAsync(services.tellTiered, async ({ offset }) => {
+      this.onDisk = this.onDisk.filter(({ nextOffset }) => nextOffset > Math.max(offset + 1, this.logStartOffset));
+      const sealedBytes = this.onDisk.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      return { segmentCount: this.onDisk.length, sealedBytes, localOnlyBytes: sealedBytes };
+    });
+    link.serveAsync(services.nextSealed, async (term) => {
+      const [first] = this.onDisk;
+      if (first === undefined || !leads(term)) return null;
+      const index = new Uint8Array(1);
+      const indexes = { offsetIndex: index, timeIndex: index, transactionIndex: null, producerSnapshot: index };
+      return { ...first, ...indexes, root: '', path: String(first.baseOffset), maxTimestampMs: this.clock.wallMs() };
+    });
+    link.serveAsync(services.confirm, async (term) => leads(term));
+    link.serveAsync(services.raiseLogStart, async ({ offset, ...term }) => {
+      if (leads(term)) this.logStartOffset = Math.max(this.logStartOffset, offset);
+      return leads(term);
+    });
+  }
+}

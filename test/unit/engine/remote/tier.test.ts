@@ -1,0 +1,263 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
+import { segmentState } from '#engine/remote/segment-metadata.ts';
+import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
+import { TierWorld } from './tier-world.ts';
+
+/** More than the time that is left to other brokers for unfinished work. */
+const settleRounds = 14;
+
+async function worldWith(segmentCount: number): Promise<TierWorld> {
+  const world = new TierWorld();
+  world.seal(10, segmentCount);
+  await world.run(2);
+  assert.equal(world.segments.length, segmentCount);
+  return world;
+}
+
+/** Runs `change` once for each step that it causes, with the thread dying there. */
+async function atEveryCrashPoint(
+  prepare: () => Promise<TierWorld> | TierWorld,
+  change: (world: TierWorld) => void,
+  check: (world: TierWorld) => void,
+): Promise<number> {
+  for (let step = 0; ; step++) {
+    const world = await prepare();
+    world.diesAtStep = world.stepCount + step;
+    change(world);
+    for (let round = 0; round < settleRounds + 2; round++) {
+      await world.run(1);
+      if (world.fate === 'kept' && round < 3) await world.assertNothingLost();
+    }
+    if (world.fate === 'kept') await world.assertNothingLost();
+    world.assertTidy();
+    check(world);
+    if (world.stepCount <= world.diesAtStep) return step;
+  }
+}
+
+test('copying loses nothing and leaves no orphan, wherever the thread dies', async () => {
+  const steps = await atEveryCrashPoint(
+    () => new TierWorld(),
+    (world) => world.seal(10, 2),
+    (world) => assert.deepEqual([world.ranges, world.onDisk, world.logStartOffset], [['0-9', '10-19'], [], 0]),
+  );
+  assert.equal(steps, 2 * 2 * (5 + 2));
+});
+
+test('retention by size moves the log start first, wherever the thread dies', async () => {
+  const steps = await atEveryCrashPoint(
+    () => worldWith(3),
+    (world) => Object.assign(world.rules, { retentionBytes: 10 }),
+    (world) => assert.deepEqual([world.ranges, world.logStartOffset], [['20-29'], 20]),
+  );
+  assert.ok(steps > 20);
+});
+
+for (const fate of ['deleted', 'disabled'] as const) {
+  test(`the segments of a topic that is ${fate} go, wherever the thread dies`, async () => {
+    const steps = await atEveryCrashPoint(
+      () => worldWith(2),
+      (world) => Object.assign(world, { fate }),
+      (world) => assert.deepEqual(world.ranges, []),
+    );
+    assert.ok(steps > 20);
+  });
+}
+
+test('a broker whose metadata is behind does not take a topic for deleted', async () => {
+  const world = await worldWith(2);
+  Object.assign(world, { fate: 'deleted', controllerOffset: 8, imageOffset: 7 });
+  await world.run(2 * settleRounds);
+  assert.equal(world.segments.length, 2);
+  Object.assign(world, { controllerOffset: 20, imageOffset: 8 });
+  await world.run(2);
+  assert.equal(world.segments.length, 0);
+});
+
+test('retention by time, and a log start inside a segment', async () => {
+  const world = await worldWith(2);
+  await world.run(10);
+  world.seal(10, 2);
+  world.rules.retentionMs = 8000;
+  await world.run(2);
+  assert.deepEqual([world.ranges, world.logStartOffset], [['20-29', '30-39'], 20]);
+  world.logStartOffset = 35;
+  await world.run(1);
+  assert.deepEqual([world.ranges, world.logStartOffset], [['30-39'], 35]);
+});
+
+test('without delete in cleanup.policy nothing expires', async () => {
+  const world = await worldWith(2);
+  Object.assign(world.rules, { retentionMs: 1, retentionBytes: 0, cleanupDelete: false });
+  await world.run(3);
+  assert.equal(world.segments.length, 2);
+});
+
+test('a follower frees its disk, and neither copies nor deletes; nor does a leader copy that is told not to', async () => {
+  const world = await worldWith(1);
+  world.onDisk = [
+    { baseOffset: 0, nextOffset: 4, sizeBytes: 4 },
+    { baseOffset: 4, nextOffset: 14, sizeBytes: 10 },
+  ];
+  Object.assign(world, { isLeader: false, logEndOffset: 14 });
+  world.rules.retentionMs = 1;
+  await world.run(3);
+  assert.deepEqual([world.ranges, world.onDisk.length], [['0-9'], 1]);
+  world.isLeader = true;
+  Object.assign(world.rules, { retentionMs: -1, isCopyDisabled: true });
+  await world.run(3);
+  assert.deepEqual(world.ranges, ['0-9']);
+  world.rules.isCopyDisabled = false;
+  await world.run(2);
+  assert.deepEqual(world.ranges, ['0-9', '4-13']);
+});
+
+test('after an unclean election the new history is copied, and the lost one goes with the log start', async () => {
+  const world = await worldWith(3);
+  world.epochs.push({ epoch: 1, startOffset: 15 });
+  Object.assign(world, { logEndOffset: 10, onDisk: [] });
+  world.seal(8);
+  await world.run(2);
+  assert.deepEqual([world.ranges, world.onDisk], [['0-9', '10-19', '10-17', '20-29'], []]);
+  Object.assign(world, { logStartOffset: 16, epochs: [{ epoch: 1, startOffset: 16 }] });
+  await world.run(1);
+  assert.deepEqual(world.ranges, ['10-17']);
+});
+
+test('a segment that another covers goes, and a log start below the tier is raised', async () => {
+  const world = await worldWith(3);
+  Object.assign(world, { logEndOffset: 10 });
+  world.seal(25);
+  await world.run(2);
+  assert.deepEqual(world.ranges, ['0-9', '10-34']);
+  world.logStartOffset = 10;
+  await world.run(1);
+  world.logStartOffset = 0;
+  await world.run(1);
+  assert.equal(world.logStartOffset, 10);
+  world.assertTidy();
+});
+
+test('a leader that is deposed within a copy takes it back', async () => {
+  const world = await worldWith(1);
+  world.bucket.fault = (call, key) => {
+    if (call === 'head' && key.endsWith('.log')) world.isLeader = false;
+    return null;
+  };
+  world.seal(10);
+  await world.run(1);
+  assert.deepEqual([world.ranges, world.onDisk.length, world.tier.report().total.copyErrors], [['0-9'], 1, 0]);
+  world.assertTidy();
+});
+
+for (const fault of ['full', 'forbidden', 'unreachable', 'lost-answer', 'forget'] satisfies BucketFault[]) {
+  test(`a bucket with the fault ${fault} for five minutes costs five lines of log and one record`, async () => {
+    const world = await worldWith(1);
+    const recordCount = world.topic.partitions[0].values.length;
+    world.bucket.fault = (call) => (call === 'put' ? fault : null);
+    world.seal(10, 2);
+    await world.run(300);
+    assert.equal(world.onDisk.length, 2);
+    assert.equal(world.topic.partitions[0].values.length, recordCount + 1);
+    assert.equal(world.logger.lines.filter(({ level }) => level === 'warn').length, 5);
+    const { problems, total } = world.tier.report();
+    const reason = { forget: 'damaged', 'lost-answer': 'unreachable' }[fault as string] ?? fault;
+    assert.deepEqual(
+      problems.map((each) => [each.work, each.reason]),
+      [['copy', reason]],
+    );
+    assert.deepEqual([total.copyErrors, total.copyLagSegments, total.copyLagBytes], [300, 2, 20]);
+    world.bucket.fault = () => null;
+    await world.run(1);
+    assert.deepEqual([world.onDisk, world.tier.report().problems], [[], []]);
+    await world.assertNothingLost();
+    world.assertTidy();
+  });
+}
+
+test('a copy to a bucket that hangs is given up, and made again', async () => {
+  const world = await worldWith(0);
+  world.bucket.fault = () => new Promise(() => {});
+  world.seal(10);
+  await world.run(302);
+  assert.match(world.tier.report().problems[0].message, /did nothing for 300 s/);
+  world.bucket.fault = () => null;
+  await world.run(302);
+  assert.deepEqual([world.ranges, world.onDisk], [['0-9'], []]);
+});
+
+test('a bucket that refuses to delete does not stop the copies', async () => {
+  const world = await worldWith(2);
+  world.bucket.fault = (call) => (call === 'delete' ? 'forbidden' : null);
+  world.logStartOffset = 10;
+  world.seal(10);
+  await world.run(2);
+  assert.deepEqual(
+    world.segments.map(({ state }) => state),
+    [segmentState.deleteStarted, 1, 1],
+  );
+  assert.deepEqual(
+    world.tier.report().problems.map(({ work }) => work),
+    ['delete'],
+  );
+  world.bucket.fault = () => null;
+  await world.run(1);
+  world.assertTidy();
+});
+
+test('a borrowed segment leaves the catalogue, and its objects stay', async () => {
+  const world = await worldWith(1);
+  const [own] = world.segments;
+  const customMetadata = world.store.borrow(own, world.store.prefix, 'local');
+  const borrowed = { ...own, topicId: 'AAAAAAAAAAAAAAAAAAAAAg', customMetadata };
+  await world.topic.append(0, finishedEvents(borrowed).map(encodeRemoteEvent));
+  await world.run(1);
+  assert.equal(world.tier.parts.metadata.partition(borrowed)?.segments.length, 1);
+  world.fateOfOthers = 'deleted';
+  await world.run(settleRounds);
+  assert.equal(world.tier.parts.metadata.partition(borrowed), undefined);
+  await world.assertNothingLost();
+});
+
+test('copies keep to their quota, which changes while they wait', async () => {
+  const world = await worldWith(0);
+  world.dynamicConfigs = [['remote.log.manager.copy.max.bytes.per.second', '100']];
+  await world.run(1);
+  world.seal(200, 20);
+  await world.run(10);
+  assert.equal(world.tier.report().total.copyBytes, 1000);
+  world.dynamicConfigs = [];
+  await world.run(3);
+  assert.equal(world.onDisk.length, 0);
+});
+
+test('a record that is no event is skipped and reported', async () => {
+  const world = await worldWith(1);
+  await world.topic.append(0, [Uint8Array.of(1, 9, 0)]);
+  world.seal(10);
+  await world.run(1);
+  assert.equal(world.onDisk.length, 0);
+  assert.match(world.tier.report().problems[0].message, /offset 2 of __remote_log_metadata-0 was skipped/);
+});
+
+test('the topic stays small although one segment never expires, and a new broker finds that segment', async () => {
+  const world = await worldWith(1);
+  const [old] = world.segments;
+  let longest = 0;
+  for (let round = 0; round < 150; round++) {
+    // Other partitions come and go.
+    const other = { ...old, partition: 1 + round };
+    const [started, finished] = finishedEvents(other).map(encodeRemoteEvent);
+    const gone = encodeRemoteEvent({ ...other, kind: 'partition', state: 2 });
+    await world.topic.append(0, [started, ...Array.from({ length: 98 }, () => finished), gone]);
+    await world.run(1);
+    longest = Math.max(longest, world.topic.partitions[0].values.length);
+  }
+  assert.ok(longest < 5000, `${longest} of 15,000 records were kept`);
+  world.kill();
+  await world.run(2);
+  assert.deepEqual([world.ranges, world.logStartOffset], [['0-9'], 0]);
+  await world.assertNothingLost();
+});

@@ -20,6 +20,7 @@ export const commandWords = new Set([
   'help',
   'node',
   'produce',
+  'remote',
   'status',
   'stop',
   'top',

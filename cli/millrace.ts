@@ -20,6 +20,7 @@ import { addGroup } from './millrace/group.ts';
 import { addNodeLife } from './millrace/node-life.ts';
 import { addNodes } from './millrace/nodes.ts';
 import { addProduce } from './millrace/produce.ts';
+import { addRemote } from './millrace/remote.ts';
 import { addStatus } from './millrace/status.ts';
 import { addTop } from './millrace/top.ts';
 import { addTopic } from './millrace/topic.ts';
@@ -69,6 +70,7 @@ export function makeProgram(context: Context): Commander {
     addConfig,
     addDeclare,
     addBackup,
+    addRemote,
     addCertificate,
     addTop,
     addDashboards,

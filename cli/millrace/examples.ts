@@ -52,6 +52,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace group why': ['millrace group why billing'],
   'millrace group reset': ['millrace group reset billing --topic orders --to 2026-12-23T10:00:00Z --dry-run'],
   'millrace group delete': ['millrace group delete billing'],
+  'millrace remote check': [
+    'millrace remote check config/server.properties',
+    'millrace remote check config/server.properties --repair',
+  ],
   'millrace dlq list': ['millrace dlq list', 'millrace dlq list dlq.billing --group billing'],
   'millrace dlq show': ['millrace dlq show dlq.billing 0:17'],
   'millrace dlq replay': ['millrace dlq replay dlq.billing 0:17 0:18', 'millrace dlq replay dlq.billing --all'],

@@ -1,0 +1,123 @@
+// `millrace remote check`.
+import type { Client } from '../../client/client.ts';
+import { readCatalogue, remoteMetadataPartitions } from '../../client/remote-metadata.ts';
+import { StoreError } from '../../engine/base/object-store.ts';
+import type { SegmentStore } from '../../engine/base/segment-store.ts';
+import { DirectoryStore } from '../../engine/buckets/directory-store.ts';
+import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
+import { StoreSettingsError } from '../../engine/buckets/store-settings.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { folders } from '../backup/place.ts';
+import { sizeText } from '../balance/explain.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { readPropertiesFile } from '../kit/properties-file.ts';
+import { type CommonOptions, type Context, keyAndValue } from '../millrace/context.ts';
+import { type ClusterView, type Comparison, compare, repair, type Stray } from './compare.ts';
+
+export interface CheckOptions {
+  readonly repair?: true;
+  /** Minutes. */
+  readonly olderThan: number;
+  readonly claim?: readonly string[];
+  readonly override?: readonly string[];
+}
+
+async function viewOf(client: Client): Promise<ClusterView> {
+  // Without the list, every object would look like an orphan.
+  if ((await remoteMetadataPartitions(client)) === 0) {
+    throw new CommandError('The topic __remote_log_metadata is not there: tiered storage is off, or access is denied.');
+  }
+  const catalogue = await readCatalogue(client);
+  const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
+  const topics = (await client.admin.allTopics()).map(({ id, name, partitions }) => {
+    return [id, { name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) }] as const;
+  });
+  return { clusterId: clusterId ?? '', topics: new Map(topics), catalogue };
+}
+
+/** A backup keeps its segments under the names that they have in the tier. */
+async function refuseBackup({ objects, prefix }: SegmentStore): Promise<void> {
+  const whole = objects.address + prefix;
+  if (!whole.endsWith(`/${folders.segments}`)) return;
+  const parent = (path: string) => path.slice(0, -folders.segments.length);
+  const place = objects instanceof DirectoryStore ? new DirectoryStore(parent(whole)) : objects;
+  for (const folder of [folders.backups, folders.locks]) {
+    if ((await place.list((place === objects ? parent(prefix) : '') + folder, null)).objects.length === 0) continue;
+    throw new CommandError(`${whole} holds the segments of a backup, so nothing is removed there.`);
+  }
+}
+
+/** Sets the exit status to 1 if something is missing, or if orphans stay. */
+export async function check(
+  client: Client,
+  file: string,
+  options: CheckOptions & Pick<CommonOptions, 'format'>,
+  context: Context,
+): Promise<void> {
+  const properties = new Map([...readPropertiesFile(file), ...(options.override ?? []).map(keyAndValue)]);
+  const rules = { quietSinceMs: Date.now() - options.olderThan * 60_000, claimedTopicIds: new Set(options.claim) };
+  let store: SegmentStore | undefined;
+  try {
+    store = openSegmentStore(properties);
+    if (options.repair) await refuseBackup(store);
+    const comparison = await compare(store, () => viewOf(client), rules);
+    if (options.repair) await repair(store, comparison);
+    const address = store.objects.address + store.prefix;
+    (options.format === 'json' ? printJson : printText)(address, comparison, options.repair === true, context);
+    const hasOrphans = !options.repair && comparison.strays.some(({ standing }) => standing === 'orphan');
+    if (hasOrphans || comparison.losses.length > 0) context.status = 1;
+  } catch (error) {
+    if (error instanceof StoreError || error instanceof StoreSettingsError) throw new CommandError(error.message);
+    throw error;
+  } finally {
+    store?.objects.close();
+  }
+}
+
+function printJson(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {
+  const { losses, strays, ...counts } = comparison;
+  const missing = losses.map(({ segment: { topic, partition, startOffset, endOffset }, keys }) => {
+    return { topic, partition, startOffset, endOffset, keys };
+  });
+  const unlisted = strays.map(({ standing, segment: { topic, topicId }, key, sizeBytes, upload }) => {
+    const isRemoved = isRepaired && standing === 'orphan';
+    return { standing, topic, topicId, key, sizeBytes, isUpload: upload !== null, isRemoved };
+  });
+  context.say(JSON.stringify({ address, ...counts, missing, unlisted }, null, 2));
+}
+
+/** The text names so many segments with missing objects; JSON has all. */
+const shownLossCount = 20;
+
+function printText(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {
+  const { segmentCount, sizeBytes, busyCount, losses, strays } = comparison;
+  context.say(
+    `${address}: ${segmentCount} segments, ${sizeText(sizeBytes)}; ${busyCount} more are being copied or deleted`,
+  );
+  for (const { segment, keys } of losses.slice(0, shownLossCount)) {
+    const { topic, partition, startOffset, endOffset } = segment;
+    context.say(`missing: ${topic}-${partition}, offsets ${startOffset} to ${endOffset}: ${keys.join(', ')}`);
+  }
+  if (losses.length > shownLossCount)
+    context.say(`missing: objects of ${losses.length - shownLossCount} more segments`);
+  const rowOf = (group: readonly Stray[]) => ({
+    finding: isRepaired && group[0].standing === 'orphan' ? 'removed' : group[0].standing,
+    topic: group[0].segment.topic,
+    topicId: group[0].segment.topicId,
+    objects: group.filter(({ upload }) => upload === null).length,
+    size: sizeText(group.reduce((sum, stray) => sum + stray.sizeBytes, 0)),
+    uploads: group.filter(({ upload }) => upload !== null).length,
+  });
+  const groups = Map.groupBy(strays, ({ standing, segment }) => `${standing} ${segment.topic} ${segment.topicId}`);
+  if (strays.length > 0) context.print([...groups.values()].map(rowOf), 'table');
+  const has = (standing: Stray['standing']) => strays.some((stray) => stray.standing === standing);
+  if (has('orphan') && !isRepaired)
+    context.say('orphan: the cluster wrote it and no longer needs it; --repair removes it');
+  if (has('recent')) context.say('recent: not listed, but younger than --older-than');
+  if (has('foreign')) {
+    context.say(
+      "foreign: of another cluster, of a deleted topic, or written by Apache Kafka; --claim TOPIC-ID makes it this cluster's",
+    );
+  }
+  if (losses.length === 0 && !has('orphan')) context.say('Nothing is missing, and there are no orphans.');
+}

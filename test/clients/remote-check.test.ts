@@ -1,0 +1,73 @@
+// `millrace remote check` beside a node that tiers into MinIO.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { connect } from '../../client/client.ts';
+import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
+import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
+import { changeEvent } from '../../engine/remote/metadata-records.ts';
+import { segmentState } from '../../engine/remote/segment-metadata.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
+import { startS3Server } from '../support/nodes/s3-server.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { eventually, until } from '../support/nodes/until.ts';
+import { idOf, sampleSegment } from '../support/samples/tiered-segments.ts';
+import { keysIn } from '../support/worlds/store-contract.ts';
+
+test('The check finds missing objects and orphans, and removes only orphans', async (t) => {
+  const server = await startS3Server(t);
+  if (server === null) return;
+  t.after(() => server.stop());
+  const properties = {
+    ...server.brokerProperties(await server.newBucket()),
+    'rsm.config.key.prefix': 'segments/',
+    'remote.log.storage.system.enable': 'true',
+    'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
+    'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
+    'remote.log.manager.task.interval.ms': '200',
+    'log.retention.check.interval.ms': '200',
+    'log.initial.task.delay.ms': '100',
+  };
+  const node = await startMillrace({ properties }, t);
+  const file = join(tempDirFor(t), 'server.properties');
+  writeFileSync(file, propertiesText(properties));
+  const millrace = new MillraceHere(node.bootstrap);
+  const check = (words: string, status = 0) => millrace.run(`remote check ${file} ${words}`, status);
+  const store = openSegmentStore(new Map(Object.entries(properties)));
+  await using client = await connect({ bootstrap: node.bootstrap });
+  await client.admin.createTopic({
+    name: 'orders',
+    configs: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' },
+  });
+  await using producer = client.producer();
+  await producer.send({ topic: 'orders', value: Buffer.from('one') });
+  const segment = await eventually(async () => {
+    const [partition] = (await readCatalogue(client)).partitions();
+    return partition?.segments.find(({ state }) => state === segmentState.copyFinished);
+  });
+  assert.match(await check(''), /: 1 segments.*\nNothing is missing, and there are no orphans/);
+
+  await store.objects.delete(store.keysOf(segment)[1]);
+  assert.match(await check('--repair', 1), /missing: orders-0, offsets 0 to 0: segments\/orders-.*\.indexes\n/);
+
+  const other = sampleSegment('other', 10, { topic: 'orders', partition: 0, topicId: segment.topicId });
+  await store.copy(other.segment, other.content);
+  await writeRemoteEvents(client, [changeEvent({ ...segment, state: segmentState.deleteStarted })]);
+  await until(async () => (await readCatalogue(client)).of(segment)?.get(segment.segmentId) === undefined);
+  // A deposed leader ends its copy.
+  await store.copy({ ...segment, leaderEpochs: segment.epochs, sizeBytes: 10 }, other.content);
+  assert.match(await check('--repair'), /\nrecent +orders +\S+ +3 /);
+  assert.match(await check('--older-than 0', 1), /\norphan +orders +\S+ +3 /);
+
+  await store.objects.put('backups/1', Buffer.from('x'));
+  assert.match(await check('--older-than 0 --repair', 1), /holds the segments of a backup/);
+  await store.objects.delete('backups/1');
+  const { unlisted } = JSON.parse(await check('--older-than 0 --repair --format json'));
+  assert.equal(unlisted.filter(({ isRemoved }: { isRemoved: boolean }) => isRemoved).length, 3);
+  const left = await keysIn(store.objects);
+  assert.ok(!left.some((key) => key.includes(segment.segmentId)));
+  assert.equal(left.filter((key) => key.includes(idOf('other'))).length, 3);
+  assert.match(await check('--override rsm.config.storage.s3.bucket.name=absent', 1), /NoSuchBucket/);
+});

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { openAddress } from '../../../../engine/buckets/open-address.ts';
+import { openSegmentStore } from '../../../../engine/buckets/open-segment-store.ts';
+import { type Environment, fromPropertiesFile, fromWebIdentity } from '../../../../engine/buckets/s3/credentials.ts';
+import { s3Options } from '../../../../engine/buckets/s3/s3-settings.ts';
+import { StoreSettings } from '../../../../engine/buckets/store-settings.ts';
+import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
+import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
+import { aivenDirectoryKeys, aivenVariants } from '../../../support/samples/aiven-keys.ts';
+import { writeKeyPair } from '../../../support/samples/tiered-segments.ts';
+
+const home = makeTempDir();
+const mapOf = (keys: Record<string, string>) => new Map(Object.entries(keys));
+const keysInEnvironment = { HOME: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+const optionsOf = (keys: Record<string, string>, env: Environment, bucket = 'bucket') => {
+  return s3Options(bucket, new StoreSettings(mapOf(keys), ''), env);
+};
+
+test('A wrong configuration names its key and shows no secret', () => {
+  const backend = (name: string) => ({ 'storage.backend.class': `io.aiven.kafka.tieredstorage.storage.${name}` });
+  const s3 = {
+    ...backend('s3.S3Storage'),
+    'storage.s3.bucket.name': 'bucket',
+    'storage.s3.endpoint.url': 'http://127.0.0.1:1',
+  };
+  const otherKey = Object.values(writeKeyPair(home, 'other'))[1];
+  const cases: [Record<string, string>, RegExp][] = [
+    [{ 'storage.backend.class': '' }, /rsm.config.storage.backend.class is not set/],
+    [backend('gcs.GcsStorage'), /does not have. Use .*S3Storage with s3.endpoint.url=/],
+    [backend('azure.AzureBlobStorage'), /does not have. Use .*S3 gateway/],
+    [{ 'storage.root': join(home, 'absent') }, /storage.root must be a writable directory/],
+    [{ 'chunk.size': '4MB' }, /chunk.size must be a whole number/],
+    [{ 'key.prefix': '../up/' }, /key.prefix cannot begin/],
+    [{ 'segment.format': 'iceberg' }, /segment.format must be kafka/],
+    [{ 'compression.enabled': 'yes' }, /must be true or false/],
+    [{ 'compression.heuristic.enabled': 'TRUE' }, /needs rsm.config.compression.enabled/],
+    [{ 'custom.metadata.fields.include': 'SIZE' }, /not SIZE/],
+    [{ 'encryption.key.pair.id': 'next' }, /key.pairs must list next/],
+    [{ 'encryption.key.pairs.test.private.key.file': otherKey }, /private.key.file does not belong to/],
+    [{ 'encryption.key.pairs.test.public.key.file': import.meta.filename }, /public.key.file must name an RSA key/],
+    [s3, /no credentials for S3/],
+    [{ ...s3, 'storage.aws.secret.access.key': 'hush' }, /must be set together/],
+    [{ ...s3, 'storage.aws.access.key.id': 'hush', 'storage.aws.credentials.file': 'f' }, /cannot both be set/],
+    [{ ...s3, 'storage.aws.credentials.provider.class': 'a.InstanceProfileCredentialsProvider' }, /has the equals of/],
+    [{ ...s3, 'storage.s3.endpoint.url': 'http://me:hush@127.0.0.1' }, /endpoint.url must be like/],
+    [{ ...s3, 'storage.s3.bucket.name': 'a/b' }, /not the name of a bucket/],
+  ];
+  for (const [changes, message] of cases) {
+    const properties = mapOf({ ...aivenDirectoryKeys(home), ...aivenVariants.encrypted });
+    for (const [key, value] of Object.entries(changes)) properties.set(`rsm.config.${key}`, value);
+    const open = () => openSegmentStore(properties, { HOME: home });
+    assert.throws(open, { name: 'StoreSettingsError', message });
+    assert.throws(open, (error: Error) => !error.message.includes('hush'));
+  }
+  const manager = 'remote.log.storage.manager.class.name';
+  assert.throws(() => openSegmentStore(mapOf({ [manager]: 'com.example.Own' })), /Java classes cannot be loaded/);
+});
+
+test('Addresses are read, and AWS is the server where none is named', () => {
+  const addressOf = (address: string) => openAddress(address, new Map(), keysInEnvironment).address;
+  const addresses = ['s3://bucket', 's3://bucket/', 's3://bucket/a/b', `${home}/x/`].map(addressOf);
+  assert.deepEqual(addresses, ['s3://bucket/', 's3://bucket/', 's3://bucket/a/b/', `${home}/x/`]);
+  for (const bad of ['', 's3:/bucket', 's3://', 'gs://bucket', 's3://bucket/../x', 's3://me:hush@bucket']) {
+    assert.throws(
+      () => addressOf(bad),
+      (error: Error) => /^Store/.test(error.name) && !error.message.includes('hush'),
+    );
+  }
+  const { endpoint, isPathStyle } = optionsOf({}, { ...keysInEnvironment, AWS_REGION: 'eu-north-1' });
+  assert.deepEqual([endpoint.href, isPathStyle], ['https://s3.eu-north-1.amazonaws.com/', false]);
+  assert.ok(optionsOf({}, keysInEnvironment, 'with.dot').isPathStyle);
+});
+
+test('Files of credentials are read with CRLF and BOM, and again after a while', async () => {
+  const file = join(home, 'credentials');
+  const profiles =
+    '[default]\r\naws_access_key_id=no\r\n[ops]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n';
+  writeFileSync(file, `\ufeff${profiles}`);
+  const { credentials } = optionsOf({}, { AWS_SHARED_CREDENTIALS_FILE: file, AWS_PROFILE: 'ops' });
+  assert.deepEqual(await credentials(), { accessKeyId: 'a', secretAccessKey: 'b=', sessionToken: undefined });
+
+  let nowMs = 0;
+  writeFileSync(file, '\ufeffaws.access.key.id=one\r\nrsm.config.storage.aws.secret.access.key=s\r\n');
+  const source = fromPropertiesFile(file, () => nowMs);
+  const idAfter = async (ms: number, content: string) => {
+    writeFileSync(file, content);
+    nowMs += ms;
+    return (await source()).accessKeyId;
+  };
+  assert.equal((await source()).accessKeyId, 'one');
+  assert.equal(await idAfter(11_000, ''), 'one');
+  assert.equal(await idAfter(11_000, 'aws.access.key.id=two\naws.secret.access.key=s'), 'two');
+  await assert.rejects(idAfter(61_000, ''), { reason: 'forbidden', message: /lacks aws.access.key.id/ });
+});
+
+test('A web identity is exchanged once for many requests, and renewed before it ends', async (t) => {
+  let nowMs = 0;
+  const tokens: string[] = [];
+  const server = createServer(async (asked, reply) => {
+    const token = new URLSearchParams(await text(asked)).get('WebIdentityToken')!;
+    tokens.push(token);
+    const keys = `<AccessKeyId>${token}</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>`;
+    if (token === 'bad') reply.writeHead(400).end('<Error><Code>InvalidIdentityToken</Code></Error>');
+    else reply.end(`${keys}<Expiration>${new Date(nowMs + 3_600_000).toISOString()}</Expiration>`);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const file = join(home, 'token');
+  const source = fromWebIdentity(
+    { AWS_WEB_IDENTITY_TOKEN_FILE: file, AWS_ROLE_ARN: 'role' },
+    () => url,
+    () => nowMs,
+  )!;
+  const idAt = async (minutes: number, token: string) => {
+    nowMs = minutes * 60_000;
+    writeFileSync(file, `${token}\n`);
+    return (await Promise.all([source(), source()]))[1].accessKeyId;
+  };
+  assert.deepEqual(
+    [await idAt(0, 'a'), await idAt(29, 'b'), await idAt(31, 'b'), await idAt(70, 'bad')],
+    ['a', 'a', 'b', 'b'],
+  );
+  await assert.rejects(idAt(92, 'bad'), { reason: 'forbidden', message: /400 InvalidIdentityToken/ });
+  assert.deepEqual(tokens, ['a', 'b', 'bad', 'bad']);
+});
+
+test('A server with an unknown certificate is refused unless the check is off', async (t) => {
+  const pem = readFileSync(new TrialCertificates().keyStore('s3', ['127.0.0.1']));
+  const server = createTlsServer({ key: pem, cert: pem }, (_, reply) => reply.end('bytes'));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const env = { ...keysInEnvironment, AWS_ENDPOINT_URL: `https://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const read = (checks: boolean) => {
+    const keys = mapOf({ 'rsm.config.storage.aws.certificate.check.enabled': String(checks) });
+    return text(openAddress('s3://bucket', keys, env).get('k', null));
+  };
+  await assert.rejects(read(true), { reason: 'refused', message: /certificate/ });
+  assert.equal(await read(false), 'bytes');
+});

@@ -1,5 +1,5 @@
 // Signed requests to one bucket, the meaning of their errors, and retries.
-import { Agent, type IncomingHttpHeaders } from 'node:http';
+import type { Agent, IncomingHttpHeaders } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { isIP } from 'node:net';
 import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
@@ -8,6 +8,7 @@ import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
 import { type HttpAnswer, PassingError, send } from './http.ts';
 import { digest, encodePath, encodeQuery, sign } from './signature.ts';
+import { WideAgent } from './wide-agent.ts';
 import { textOf } from './xml.ts';
 
 export interface S3Options {
@@ -122,7 +123,7 @@ export class S3Client {
     const { endpoint, bucket } = options;
     const pool = { keepAlive: true, maxFreeSockets: 32, timeout: idleMs };
     const tls = options.checksCertificate ? pool : { ...pool, rejectUnauthorized: false };
-    this.agent = agent ?? (endpoint.protocol === 'https:' ? new TlsAgent(tls) : new Agent(pool));
+    this.agent = agent ?? (endpoint.protocol === 'https:' ? new TlsAgent(tls) : new WideAgent(pool));
     const isInPath = options.isPathStyle || isIP(endpoint.hostname.replace(/[[\]]/g, '')) !== 0;
     this.origin = new URL(isInPath ? endpoint.origin : `${endpoint.protocol}//${bucket}.${endpoint.host}`);
     this.rootPath = endpoint.pathname.replace(/\/$/, '') + (isInPath ? `/${bucket}` : '');

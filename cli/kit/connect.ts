@@ -5,7 +5,7 @@ import { NoAnswer } from '../../client/errors.ts';
 import { type ConnectSettings, defaultSettings } from '../../client/settings.ts';
 import { digests } from '../../engine/io/digests.ts';
 import { fetchToken } from '../../engine/io/oauth-token.ts';
-import { StoreError } from '../../engine/io/tls/store-error.ts';
+import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
 import type { SecurityProtocol } from '../../engine/metadata/config/listeners.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { usesSasl, usesTls } from '../../engine/security/protocols.ts';
@@ -114,7 +114,7 @@ export async function connectTo(
     try {
       return await connect(settings);
     } catch (error) {
-      if (error instanceof RangeError || error instanceof StoreError) throw new SettingsError(error.message);
+      if (error instanceof RangeError || error instanceof KeyStoreError) throw new SettingsError(error.message);
       if (!(error instanceof NoAnswer)) throw error;
       if (!mayListenSoon(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
       if (isFirst) stderr?.write(`${error.message}; waiting for it for ${waitMs / 1000} s\n`);

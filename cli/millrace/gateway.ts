@@ -6,7 +6,7 @@ import type { ConnectSettings } from '../../client/settings.ts';
 import type { Logger } from '../../engine/base/logger.ts';
 import { millraceVersion } from '../../engine/coordinator/version.ts';
 import { jsonLogs } from '../../engine/io/json-log.ts';
-import { StoreError } from '../../engine/io/tls/store-error.ts';
+import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
 import { httpAddress, parseGatewayListeners } from '../../engine/metadata/config/http-listeners.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { httpListener } from '../../engine/security/protocols.ts';
@@ -75,7 +75,7 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
     await Promise.race([stopped, warnIfAbsent(settings, context)]);
     await stopped;
   } catch (error) {
-    if (error instanceof StoreError || (error as NodeJS.ErrnoException).syscall === 'listen')
+    if (error instanceof KeyStoreError || (error as NodeJS.ErrnoException).syscall === 'listen')
       throw new CommandError((error as Error).message);
     throw error;
   }
@@ -101,7 +101,7 @@ async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Pr
   try {
     await (await connect(settings)).close();
   } catch (error) {
-    if (error instanceof StoreError) throw new CommandError(error.message);
+    if (error instanceof KeyStoreError) throw new CommandError(error.message);
     if (!(error instanceof NoAnswer || error instanceof KafkaError)) throw error;
     streams.stderr.write(`${error.message}; requests fail until a broker answers\n`);
   }

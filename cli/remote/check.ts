@@ -12,7 +12,7 @@ import { sizeText } from '../balance/explain.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
 import { type CommonOptions, type Context, keyAndValue } from '../millrace/context.ts';
-import { type ClusterView, type Comparison, compare, repair, type Stray } from './compare.ts';
+import { type Comparison, compare, repair, type Stray, type TierView } from './compare.ts';
 
 export interface CheckOptions {
   readonly repair?: true;
@@ -22,7 +22,7 @@ export interface CheckOptions {
   readonly override?: readonly string[];
 }
 
-async function viewOf(client: Client): Promise<ClusterView> {
+async function viewOf(client: Client): Promise<TierView> {
   // Without the list, every object would look like an orphan.
   if ((await remoteMetadataPartitions(client)) === 0) {
     throw new CommandError('The topic __remote_log_metadata is not there: tiered storage is off, or access is denied.');

@@ -5,7 +5,7 @@ import type { SegmentName, SegmentStore } from '../../engine/base/segment-store.
 import type { Catalogue } from '../../engine/remote/catalogue.ts';
 import { type RemoteSegment, segmentState } from '../../engine/remote/segment-metadata.ts';
 
-export interface ClusterView {
+export interface TierView {
   readonly clusterId: string;
   /** By id; `leaderEpochs` by partition. */
   readonly topics: ReadonlyMap<string, { readonly name: string; readonly leaderEpochs: readonly number[] }>;
@@ -50,11 +50,11 @@ export interface Comparison {
   readonly strays: readonly Stray[];
 }
 
-function* segmentsOf({ catalogue }: ClusterView): Generator<RemoteSegment> {
+function* segmentsOf({ catalogue }: TierView): Generator<RemoteSegment> {
   for (const partition of catalogue.partitions()) yield* partition.segments;
 }
 
-function stateIn({ catalogue }: ClusterView, segment: RemoteSegment): number | undefined {
+function stateIn({ catalogue }: TierView, segment: RemoteSegment): number | undefined {
   return catalogue.of(segment)?.get(segment.segmentId)?.state;
 }
 
@@ -65,7 +65,7 @@ function stateIn({ catalogue }: ClusterView, segment: RemoteSegment): number | u
  */
 export async function compare(
   store: SegmentStore,
-  view: () => Promise<ClusterView>,
+  view: () => Promise<TierView>,
   rules: CheckRules,
 ): Promise<Comparison> {
   const before = await view();
@@ -98,7 +98,7 @@ function straysOf(
   store: SegmentStore,
   objects: Iterable<ObjectInfo>,
   uploads: readonly UnfinishedUpload[],
-  views: readonly [ClusterView, ClusterView],
+  views: readonly [TierView, TierView],
   rules: CheckRules,
 ): Stray[] {
   /** Ids in the names of objects that are in use, and of those among them that may still be written. */
@@ -129,7 +129,7 @@ function straysOf(
 }
 
 /** The mark alone is no proof for a deleted topic: clusters that are made from one template share their id. */
-function isWrittenBy({ clusterId, topics }: ClusterView, segment: SegmentName): boolean {
+function isWrittenBy({ clusterId, topics }: TierView, segment: SegmentName): boolean {
   const topic = topics.get(segment.topicId);
   const leaderEpoch = topic?.name === segment.topic ? topic.leaderEpochs[segment.partition] : undefined;
   return leaderEpoch !== undefined && hasSegmentMark(segment.segmentId, clusterId, leaderEpoch);

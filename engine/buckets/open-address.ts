@@ -1,10 +1,10 @@
 import type { ObjectStore } from '../base/object-store.ts';
 import { DirectoryStore } from './directory-store.ts';
-import type { Environment } from './s3/credentials.ts';
+import type { Variables } from './s3/credentials.ts';
 import { S3Client } from './s3/s3-client.ts';
 import { s3Options } from './s3/s3-settings.ts';
 import { S3Store } from './s3/s3-store.ts';
-import { StoreSettings, StoreSettingsError } from './store-settings.ts';
+import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 
 /**
  * The store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a broker's
@@ -13,7 +13,7 @@ import { StoreSettings, StoreSettingsError } from './store-settings.ts';
 export function openAddress(
   text: string,
   properties: ReadonlyMap<string, string> = new Map(),
-  env: Environment = process.env,
+  env: Variables = process.env,
 ): ObjectStore {
   const match = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is.exec(text);
   if (match === null) {
@@ -27,6 +27,6 @@ export function openAddress(
     );
   }
   if (bucket.includes('@')) throw new StoreSettingsError('An address takes no credentials: set AWS_ACCESS_KEY_ID');
-  const client = new S3Client(s3Options(bucket, StoreSettings.ofBroker(properties).under('storage.'), env));
+  const client = new S3Client(s3Options(bucket, BucketSettings.ofBroker(properties).under('storage.'), env));
   return new S3Store(client, path === '' || path.endsWith('/') ? path : `${path}/`);
 }

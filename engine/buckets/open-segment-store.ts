@@ -9,11 +9,11 @@ import { type KeyPair, KeyRing } from './aiven/key-ring.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { LocalLayout } from './local-layout.ts';
 import { keyProblem } from './object-keys.ts';
-import type { Environment } from './s3/credentials.ts';
+import type { Variables } from './s3/credentials.ts';
 import { S3Client } from './s3/s3-client.ts';
 import { s3Options } from './s3/s3-settings.ts';
 import { S3Store } from './s3/s3-store.ts';
-import { StoreSettings } from './store-settings.ts';
+import { BucketSettings } from './store-settings.ts';
 
 const managerKey = 'remote.log.storage.manager.class.name';
 const aivenManager = 'io.aiven.kafka.tieredstorage.RemoteStorageManager';
@@ -24,7 +24,7 @@ const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 /** OAEP with SHA3-512 needs 130 bytes beside the 32 of a data key. */
 const leastKeyBits = 1296;
 
-type Backend = (storage: StoreSettings, env: Environment) => ObjectStore;
+type Backend = (storage: BucketSettings, env: Variables) => ObjectStore;
 
 function absent(instead: string): Backend {
   return (storage) => {
@@ -47,12 +47,9 @@ const backends = new Map<string, Backend>([
 ]);
 
 /** `properties` are all of the broker's, as they were written. Sends no request. An error names the key at fault. */
-export function openSegmentStore(
-  properties: ReadonlyMap<string, string>,
-  env: Environment = process.env,
-): SegmentStore {
-  const broker = new StoreSettings(properties, '');
-  const settings = StoreSettings.ofBroker(properties);
+export function openSegmentStore(properties: ReadonlyMap<string, string>, env: Variables = process.env): SegmentStore {
+  const broker = new BucketSettings(properties, '');
+  const settings = BucketSettings.ofBroker(properties);
   const manager = broker.text(managerKey);
   if (manager === aivenManager) return openAiven(settings, env);
   if (manager !== localManager) {
@@ -63,7 +60,7 @@ export function openSegmentStore(
   return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage'), { deletes });
 }
 
-function openDirectory(settings: StoreSettings, key: string, made: string | null): ObjectStore {
+function openDirectory(settings: BucketSettings, key: string, made: string | null): ObjectStore {
   const root = settings.required(key);
   try {
     if (made !== null) mkdirSync(join(root, made), { recursive: true });
@@ -75,7 +72,7 @@ function openDirectory(settings: StoreSettings, key: string, made: string | null
   return new DirectoryStore(root);
 }
 
-function openAiven(settings: StoreSettings, env: Environment): SegmentStore {
+function openAiven(settings: BucketSettings, env: Variables): SegmentStore {
   if ((settings.text('segment.format')?.toLowerCase() ?? 'kafka') !== 'kafka') {
     throw settings.error('segment.format', 'must be kafka: Millrace writes no Iceberg tables');
   }
@@ -109,7 +106,7 @@ function openAiven(settings: StoreSettings, env: Environment): SegmentStore {
   return new AivenLayout(backend(storage, env), options);
 }
 
-function readKeyRing(settings: StoreSettings): KeyRing {
+function readKeyRing(settings: BucketSettings): KeyRing {
   const activeId = settings.required('key.pair.id');
   const pairs = new Map<string, KeyPair>();
   for (const id of settings.list('key.pairs')) {
@@ -127,7 +124,7 @@ function readKeyRing(settings: StoreSettings): KeyRing {
   return new KeyRing(activeId, pairs);
 }
 
-function readKey(settings: StoreSettings, name: string, parse: (pem: string) => KeyObject): KeyObject {
+function readKey(settings: BucketSettings, name: string, parse: (pem: string) => KeyObject): KeyObject {
   const path = settings.required(name);
   try {
     const key = parse(new TextDecoder().decode(readFileSync(path)));

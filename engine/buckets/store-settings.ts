@@ -4,7 +4,7 @@ export class StoreSettingsError extends Error {
 }
 
 /** The properties under a prefix, read as Kafka's ConfigDef reads them: trimmed, and booleans in any case. */
-export class StoreSettings {
+export class BucketSettings {
   private readonly properties: ReadonlyMap<string, string>;
   private readonly prefix: string;
 
@@ -14,15 +14,15 @@ export class StoreSettings {
   }
 
   /** Those of the remote storage manager, among all of a broker. */
-  static ofBroker(properties: ReadonlyMap<string, string>): StoreSettings {
-    return new StoreSettings(
+  static ofBroker(properties: ReadonlyMap<string, string>): BucketSettings {
+    return new BucketSettings(
       properties,
       properties.get('remote.log.storage.manager.impl.prefix')?.trim() || 'rsm.config.',
     );
   }
 
-  under(prefix: string): StoreSettings {
-    return new StoreSettings(this.properties, this.prefix + prefix);
+  under(prefix: string): BucketSettings {
+    return new BucketSettings(this.properties, this.prefix + prefix);
   }
 
   nameOf(key: string): string {

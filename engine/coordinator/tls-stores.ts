@@ -1,7 +1,7 @@
 import { type StatWatcher, unwatchFile, watchFile } from 'node:fs';
 import type { Logger } from '../base/logger.ts';
 import type { TlsMaterial, TlsSettings } from '../base/tls.ts';
-import { StoreError } from '../io/tls/store-error.ts';
+import { KeyStoreError } from '../io/tls/store-error.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
@@ -44,7 +44,7 @@ export class TlsStores {
     this.effective = resolveBroker(config, noDynamicConfigs);
   }
 
-  /** Throws ConfigError or StoreError, because a node does not start without its certificates. */
+  /** Throws ConfigError or KeyStoreError, because a node does not start without its certificates. */
   async load(): Promise<void> {
     for (const listener of this.listeners) {
       const settings = this.settingsOf(listener);
@@ -84,7 +84,7 @@ export class TlsStores {
     const material = await loadMaterial(settings);
     const isServed = this.options.config.listeners.some((endpoint) => endpoint.listener === listener);
     if (isServed && material.key === null) {
-      throw new StoreError(`listener ${listener} uses TLS and has no certificate: set ssl.keystore.location`);
+      throw new KeyStoreError(`listener ${listener} uses TLS and has no certificate: set ssl.keystore.location`);
     }
     return material;
   }
@@ -123,7 +123,7 @@ export class TlsStores {
     }
   }
 
-  /** Throws StoreError if the new certificate has other names than the old one. */
+  /** Throws KeyStoreError if the new certificate has other names than the old one. */
   private async checkNames(listener: string, before: TlsMaterial, after: TlsMaterial): Promise<void> {
     if (before.chain === null || after.chain === null) return;
     const values = listenerValues(this.effective, listener);

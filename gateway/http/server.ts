@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
 import { isLoopback } from '../../engine/base/host-address.ts';
 import { namesThisMachine } from '../../engine/io/net/loopback.ts';
-import { StoreError } from '../../engine/io/tls/store-error.ts';
+import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
 import type { Answer } from './application.ts';
 import { type CertificateSource, followCertificates, httpsOptions } from './certificates.ts';
 
@@ -46,7 +46,7 @@ export const gatewayLimits = {
   bodyBytes: 16 * 1024 * 1024,
 } as const;
 
-/** Rejects with the system's error if it cannot listen, and with a StoreError if it has no certificate. */
+/** Rejects with the system's error if it cannot listen, and with a KeyStoreError if it has no certificate. */
 export async function listen(
   { host, port, isEncrypted }: HttpListener,
   answer: Answer,
@@ -91,7 +91,7 @@ export async function listen(
 async function encryptionOf(certificates: CertificateSource | undefined): Promise<object> {
   const material = await certificates?.load();
   if (material === undefined || material.key === null)
-    throw new StoreError(
+    throw new KeyStoreError(
       'https needs a certificate: set ssl.keystore.location or listener.name.http.ssl.keystore.location',
     );
   return httpsOptions(material);

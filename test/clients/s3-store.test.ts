@@ -9,7 +9,7 @@ import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
 import { S3Client } from '../../engine/buckets/s3/s3-client.ts';
 import { s3Options } from '../../engine/buckets/s3/s3-settings.ts';
 import { S3Store } from '../../engine/buckets/s3/s3-store.ts';
-import { StoreSettings } from '../../engine/buckets/store-settings.ts';
+import { BucketSettings } from '../../engine/buckets/store-settings.ts';
 import { type FaultyProxy, type HttpFault, s3Error, startFaultyProxy } from '../support/nodes/http-faults.ts';
 import { type S3Server, startS3Server } from '../support/nodes/s3-server.ts';
 import { bytesOf, noise, sampleSegment } from '../support/samples/tiered-segments.ts';
@@ -214,7 +214,7 @@ withS3('A bucket is reached by its virtual host, with MD5 and a storage class', 
     's3.legacy.md5.plugin.enabled': 'true',
     's3.storage.class': 'REDUCED_REDUNDANCY',
   };
-  const settings = new StoreSettings(new Map(Object.entries(keys)), '');
+  const settings = new BucketSettings(new Map(Object.entries(keys)), '');
   const hosted = new S3Store(
     new S3Client(s3Options(bucket, settings, server.environment(`http://s3.test:${port}`)), agent),
   );

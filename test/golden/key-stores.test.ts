@@ -8,7 +8,7 @@ import { makeCertificate } from '../../cli/certificates/issue.ts';
 import type { StoreSettings } from '../../engine/base/tls.ts';
 import { element } from '../../engine/io/tls/der.ts';
 import { nameText } from '../../engine/io/tls/distinguished-name.ts';
-import { StoreError } from '../../engine/io/tls/store-error.ts';
+import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
 import { readKeyStore, readTrustStore } from '../../engine/io/tls/stores.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { principalRules } from '../../engine/security/principal-mapping.ts';
@@ -172,7 +172,7 @@ describe('certificates are treated as in Java', () => {
     const refused = (name: string, password: string | null, message: RegExp): Promise<void> =>
       assert.rejects(
         readKeyStore(store(name, password)),
-        (error) => error instanceof StoreError && message.test(error.message),
+        (error) => error instanceof KeyStoreError && message.test(error.message),
       );
     await refused('key-new.jks', 'wrong', /the password of .*key-new\.jks is wrong/);
     await refused('key-old.jks', 'wrong', /the password of .*key-old\.jks is wrong/);

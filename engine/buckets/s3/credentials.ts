@@ -5,18 +5,18 @@ import { join } from 'node:path';
 import { readAll, StoreError } from '../../base/object-store.ts';
 import { decodeProperties, parseProperties } from '../../metadata/config/properties.ts';
 import { PassingError, send } from './http.ts';
-import type { Credentials } from './signature.ts';
+import type { AwsCredentials } from './signature.ts';
 import { textOf } from './xml.ts';
 
-export type CredentialSource = () => Promise<Credentials>;
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type CredentialSource = () => Promise<AwsCredentials>;
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 const rereadMs = 10_000;
 const maxFileBytes = 1 << 20;
 const tokenServiceSilenceMs = 10_000;
 
 interface Lease {
-  readonly credentials: Credentials;
+  readonly credentials: AwsCredentials;
   readonly renewAtMs: number;
   /** Until then they stay in use if no new ones can be had. */
   readonly validUntilMs: number;
@@ -53,13 +53,13 @@ function readText(path: string): string {
 }
 
 /** Null unless both keys are there. */
-export function credentialsOf(id?: string, secret?: string, token?: string): Credentials | null {
+export function credentialsOf(id?: string, secret?: string, token?: string): AwsCredentials | null {
   if (!id?.trim() || !secret?.trim()) return null;
   return { accessKeyId: id.trim(), secretAccessKey: secret.trim(), sessionToken: token?.trim() || undefined };
 }
 
 /** Reads once at the start, to fail there. A file that is being rewritten does not end the use of the old keys at once. */
-function reread(read: () => Credentials, nowMs: () => number): CredentialSource {
+function reread(read: () => AwsCredentials, nowMs: () => number): CredentialSource {
   read();
   return renewed(
     async () => ({ credentials: read(), renewAtMs: nowMs() + rereadMs, validUntilMs: nowMs() + 6 * rereadMs }),
@@ -78,13 +78,13 @@ export function fromPropertiesFile(path: string, nowMs = Date.now): CredentialSo
   }, nowMs);
 }
 
-export function fromEnvironment(env: Environment): CredentialSource | null {
+export function fromEnvironment(env: Variables): CredentialSource | null {
   const found = credentialsOf(env.AWS_ACCESS_KEY_ID, env.AWS_SECRET_ACCESS_KEY, env.AWS_SESSION_TOKEN);
   return found === null ? null : async () => found;
 }
 
 /** A profile in `~/.aws/credentials`. Null if there is no such file and none was named. */
-export function fromProfile(env: Environment, nowMs = Date.now): CredentialSource | null {
+export function fromProfile(env: Variables, nowMs = Date.now): CredentialSource | null {
   const path = env.AWS_SHARED_CREDENTIALS_FILE || join(env.HOME || homedir(), '.aws', 'credentials');
   if (!env.AWS_SHARED_CREDENTIALS_FILE && statSync(path, { throwIfNoEntry: false }) === undefined) return null;
   const profile = env.AWS_PROFILE || 'default';
@@ -106,7 +106,7 @@ export function fromProfile(env: Environment, nowMs = Date.now): CredentialSourc
 }
 
 /** A role for the token of a Kubernetes service account (AssumeRoleWithWebIdentity), renewed at half of its time. */
-export function fromWebIdentity(env: Environment, service: () => URL, nowMs = Date.now): CredentialSource | null {
+export function fromWebIdentity(env: Variables, service: () => URL, nowMs = Date.now): CredentialSource | null {
   const { AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile, AWS_ROLE_ARN: role } = env;
   if (!tokenFile || !role) return null;
   const origin = service();

@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly silenceMs: number;
 }
 
-export interface HttpAnswer {
+export interface StreamedAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** Must be read, or begun and left; else call `discard`. */
@@ -49,7 +49,7 @@ function silence(request: HttpRequest): Error {
   return new Error(`no answer for ${request.silenceMs} ms`);
 }
 
-export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<HttpAnswer> {
+export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<StreamedAnswer> {
   checkSignal(signal, request.what);
   const { origin, method, headers, agent } = request;
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();

@@ -6,7 +6,7 @@ import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../b
 import { sizeOf } from '../pieces.ts';
 import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
-import { type HttpAnswer, PassingError, send } from './http.ts';
+import { PassingError, type StreamedAnswer, send } from './http.ts';
 import { digest, encodePath, encodeQuery, sign } from './signature.ts';
 import { WideAgent } from './wide-agent.ts';
 import { textOf } from './xml.ts';
@@ -145,7 +145,7 @@ export class S3Client {
   }
 
   /** One try, up to the head of a good answer. */
-  async open(request: S3Request, signal: StopSignal | undefined): Promise<HttpAnswer> {
+  async open(request: S3Request, signal: StopSignal | undefined): Promise<StreamedAnswer> {
     const { what, method, body = [] } = request;
     const { origin, agent, options } = this;
     const credentials = await untilStopped(options.credentials(), signal, what);
@@ -167,7 +167,7 @@ export class S3Client {
     for (const sockets of Object.values(this.agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
   }
 
-  private async read(request: S3Request, { status, headers, body }: HttpAnswer): Promise<S3Answer> {
+  private async read(request: S3Request, { status, headers, body }: StreamedAnswer): Promise<S3Answer> {
     const bytes = await readAll(body, maxAnswerBytes, `${request.what} failed: the answer`);
     return { status, headers, text: new TextDecoder().decode(bytes) };
   }

@@ -1,13 +1,13 @@
 // The keys of Aiven's S3Storage, and the variables of AWS's tools where a key is not set.
-import { type StoreSettings, StoreSettingsError } from '../store-settings.ts';
+import { type BucketSettings, StoreSettingsError } from '../store-settings.ts';
 import {
   type CredentialSource,
   credentialsOf,
-  type Environment,
   fromEnvironment,
   fromProfile,
   fromPropertiesFile,
   fromWebIdentity,
+  type Variables,
 } from './credentials.ts';
 import type { S3Options } from './s3-client.ts';
 
@@ -28,12 +28,12 @@ function awsUrl(service: string, region: string): URL {
   return new URL(`https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
 }
 
-function endpointIn(env: Environment, name: string): URL | null {
+function endpointIn(env: Variables, name: string): URL | null {
   const found = [name, 'AWS_ENDPOINT_URL'].find((each) => env[each]);
   return found === undefined ? null : urlOf(env[found]!, found);
 }
 
-function credentialSource(storage: StoreSettings, env: Environment, region: string): CredentialSource {
+function credentialSource(storage: BucketSettings, env: Variables, region: string): CredentialSource {
   const ways = ['aws.access.key.id', 'aws.credentials.file', providerKey].filter(
     (key) => storage.text(key) !== undefined,
   );
@@ -68,7 +68,7 @@ function credentialSource(storage: StoreSettings, env: Environment, region: stri
 }
 
 /** Sends no request. Throws StoreSettingsError, or StoreError for a file of credentials. */
-export function s3Options(bucket: string, storage: StoreSettings, env: Environment): S3Options {
+export function s3Options(bucket: string, storage: BucketSettings, env: Variables): S3Options {
   if (!/^\w[\w.-]{1,254}$/.test(bucket))
     throw new StoreSettingsError(`${JSON.stringify(bucket)} is not the name of a bucket`);
   const region = storage.text('s3.region') ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || 'us-east-1');

@@ -13,7 +13,7 @@ import {
 } from '../../base/object-store.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
 import { boundsOf, cut, sizeOf } from '../pieces.ts';
-import { type HttpAnswer, PassingError } from './http.ts';
+import { PassingError, type StreamedAnswer } from './http.ts';
 import { uploadParts } from './multipart.ts';
 import { type S3Answer, type S3Client, Tries } from './s3-client.ts';
 import { encodePath } from './signature.ts';
@@ -91,7 +91,7 @@ export class S3Store implements ObjectStore {
     for (const tries = new Tries(this.client.options.retryForMs); at < end; ) {
       const headers: Record<string, string> = tag === undefined ? {} : { 'if-match': tag };
       if (at > 0 || Number.isFinite(end)) headers.range = `bytes=${at}-${Number.isFinite(end) ? end - 1 : ''}`;
-      let answer: HttpAnswer | undefined;
+      let answer: StreamedAnswer | undefined;
       try {
         answer = await this.client.open({ ...target, method: 'GET', headers, expects: [416] }, signal);
         if (answer.status === 416) return;
@@ -267,7 +267,7 @@ function timeOf(text: string): number {
 }
 
 /** Infinity if the answer does not say. Throws unless the answer begins at `startBytes`. */
-function objectSize({ status, headers }: HttpAnswer, startBytes: number, what: string): number {
+function objectSize({ status, headers }: StreamedAnswer, startBytes: number, what: string): number {
   const range = status === 206 ? /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '') : null;
   if (range !== null && Number(range[1]) === startBytes) return Number(range[2]);
   if (status === 200 && startBytes === 0) return Number(headers['content-length'] ?? Number.POSITIVE_INFINITY);

@@ -1,7 +1,7 @@
 // AWS Signature Version 4.
 import { createHash, createHmac } from 'node:crypto';
 
-export interface Credentials {
+export interface AwsCredentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string | undefined;
@@ -38,7 +38,12 @@ export function digest(kind: 'sha256' | 'md5', pieces: readonly (Uint8Array | st
 }
 
 /** The request's headers with those of the signature. */
-export function sign(request: Unsigned, credentials: Credentials, region: string, now: Date): Record<string, string> {
+export function sign(
+  request: Unsigned,
+  credentials: AwsCredentials,
+  region: string,
+  now: Date,
+): Record<string, string> {
   const time = now.toISOString().replace(/[-:]|\.\d+/g, '');
   const headers: Record<string, string> = {
     ...request.headers,

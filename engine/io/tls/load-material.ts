@@ -1,9 +1,9 @@
 import { getCiphers } from 'node:tls';
 import type { TlsMaterial, TlsSettings } from '../../base/tls.ts';
-import { StoreError } from './store-error.ts';
+import { KeyStoreError } from './store-error.ts';
 import { readKeyStore, readTrustStore } from './stores.ts';
 
-/** Reads the stores that the settings name. Throws StoreError. */
+/** Reads the stores that the settings name. Throws KeyStoreError. */
 export async function loadMaterial(settings: TlsSettings): Promise<TlsMaterial> {
   const { keyStore, trustStore, ...terms } = settings;
   checkCiphers(terms.ciphers);
@@ -14,5 +14,6 @@ export async function loadMaterial(settings: TlsSettings): Promise<TlsMaterial> 
 function checkCiphers(ciphers: string | null): void {
   const known = getCiphers();
   const missing = ciphers?.split(':').find((each) => !known.includes(each.toLowerCase()));
-  if (missing !== undefined) throw new StoreError(`ssl.cipher.suites has ${missing}, which this system does not know`);
+  if (missing !== undefined)
+    throw new KeyStoreError(`ssl.cipher.suites has ${missing}, which this system does not know`);
 }

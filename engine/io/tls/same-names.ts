@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { subjectOf } from './distinguished-name.ts';
-import { StoreError } from './store-error.ts';
+import { KeyStoreError } from './store-error.ts';
 
 /**
  * Checks that a new certificate is for the same node as the old one, because a wrong file would lock clients out.
- * Throws StoreError.
+ * Throws KeyStoreError.
  *
  * @param mayDiffer differences that are allowed: `ssl.allow.dn.changes` and `ssl.allow.san.changes`.
  */
@@ -16,12 +16,12 @@ export function checkSameNames(
   const [old, renewed] = [new X509Certificate(before), new X509Certificate(after)];
   const [was, is] = [subjectOf(old.raw), subjectOf(renewed.raw)];
   if (!mayDiffer.subject && was !== is) {
-    throw new StoreError(`the new certificate is for ${is}, the old one for ${was} (see ssl.allow.dn.changes)`);
+    throw new KeyStoreError(`the new certificate is for ${is}, the old one for ${was} (see ssl.allow.dn.changes)`);
   }
   const names = alternativesOf(renewed);
   const lost = alternativesOf(old).filter((name) => !names.includes(name));
   if (!mayDiffer.alternatives && lost.length > 0) {
-    throw new StoreError(`the new certificate lacks ${lost.join(', ')} (see ssl.allow.san.changes)`);
+    throw new KeyStoreError(`the new certificate lacks ${lost.join(', ')} (see ssl.allow.san.changes)`);
   }
 }
 

@@ -1,4 +1,4 @@
 /** A key store or trust store that cannot be used. The message names the file, or the configuration key. */
-export class StoreError extends Error {
-  override readonly name = 'StoreError';
+export class KeyStoreError extends Error {
+  override readonly name = 'KeyStoreError';
 }

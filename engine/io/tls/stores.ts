@@ -4,7 +4,7 @@ import type { StoreSettings } from '../../base/tls.ts';
 import { DerError } from './der.ts';
 import { pemBlocks } from './pem.ts';
 import { type Pkcs12Content, readPkcs12, WrongPassword } from './pkcs12.ts';
-import { StoreError } from './store-error.ts';
+import { KeyStoreError } from './store-error.ts';
 
 /** A private key, and the chain of its certificates without the root. */
 export interface KeyEntry {
@@ -27,28 +27,28 @@ interface Content {
 
 /**
  * The first key of a key store with its certificates; null if none is configured. The format follows from the content,
- * not from the name or the configured type. Throws StoreError.
+ * not from the name or the configured type. Throws KeyStoreError.
  */
 export async function readKeyStore(settings: StoreSettings): Promise<KeyEntry | null> {
   const { location, key: keyText, keyPassword, certificates } = settings;
   if (keyText === null && location === null) return null;
   const where = keyText === null ? location! : 'ssl.keystore.key';
-  if (keyText !== null && certificates === null) throw new StoreError('ssl.keystore.certificate.chain is not set');
+  if (keyText !== null && certificates === null) throw new KeyStoreError('ssl.keystore.certificate.chain is not set');
   const content =
     keyText === null
       ? await readStore(settings, location!)
       : pemContent(`${keyText}\n${certificates}`, keyPassword, where);
   const [entry] = content.keys;
-  if (entry === undefined) throw new StoreError(`${where} has no private key`);
+  if (entry === undefined) throw new KeyStoreError(`${where} has no private key`);
   const { key, certificate } = entry;
-  if (certificate === undefined) throw new StoreError(`${where} has no certificate for its private key`);
+  if (certificate === undefined) throw new KeyStoreError(`${where} has no certificate for its private key`);
   const chain = chainOf(certificate, content.certificates);
   return { key: key.export({ type: 'pkcs8', format: 'pem' }).toString(), chain: chain.join('') };
 }
 
 /**
  * The certificates of a trust store; null if none is configured. As in Java, a key store can serve as trust store; then
- * only the own certificate of each private key is trusted. Throws StoreError.
+ * only the own certificate of each private key is trusted. Throws KeyStoreError.
  */
 export async function readTrustStore(settings: StoreSettings): Promise<string[] | null> {
   const { location, certificates: texts } = settings;
@@ -58,7 +58,7 @@ export async function readTrustStore(settings: StoreSettings): Promise<string[] 
     texts === null ? await readStore(settings, location!) : pemContent(texts, null, where);
   const own = keys.flatMap(({ certificate }) => certificate ?? []);
   const trusted = [...certificates.filter((each) => !isOfKey(each)), ...own];
-  if (trusted.length === 0) throw new StoreError(`${where} has no certificate`);
+  if (trusted.length === 0) throw new KeyStoreError(`${where} has no certificate`);
   return trusted.map(String);
 }
 
@@ -66,7 +66,7 @@ async function readStore(settings: StoreSettings, path: string): Promise<Content
   const bytes = await contentOf(path);
   const start = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
   if (javaFormats.includes(start)) {
-    throw new StoreError(
+    throw new KeyStoreError(
       `${path} is in a format of the Java platform's own (JKS). Convert it: keytool -importkeystore -srckeystore ${path} -destkeystore ${path}.p12 -deststoretype PKCS12`,
     );
   }
@@ -75,20 +75,21 @@ async function readStore(settings: StoreSettings, path: string): Promise<Content
   try {
     return pkcs12Content(await readPkcs12(bytes, password, keyPassword ?? password));
   } catch (error) {
-    if (error instanceof DerError) throw new StoreError(`${path} is not a readable PKCS#12 file: ${error.message}`);
+    if (error instanceof DerError) throw new KeyStoreError(`${path} is not a readable PKCS#12 file: ${error.message}`);
     if (!(error instanceof WrongPassword)) throw error;
-    throw new StoreError(password === null ? `${path} needs a password` : `the password of ${path} is wrong`);
+    throw new KeyStoreError(password === null ? `${path} needs a password` : `the password of ${path} is wrong`);
   }
 }
 
 async function contentOf(path: string): Promise<Buffer> {
   try {
     const { size } = await stat(path);
-    if (size > mostBytes) throw new StoreError(`${path} is not a store of keys or certificates: it has ${size} bytes`);
+    if (size > mostBytes)
+      throw new KeyStoreError(`${path} is not a store of keys or certificates: it has ${size} bytes`);
     return await readFile(path);
   } catch (error) {
-    if (error instanceof StoreError) throw error;
-    throw new StoreError(`cannot read ${path}: ${(error as Error).message}`);
+    if (error instanceof KeyStoreError) throw error;
+    throw new KeyStoreError(`cannot read ${path}: ${(error as Error).message}`);
   }
 }
 
@@ -104,7 +105,7 @@ function pkcs12Content({ keys, certificates }: Pkcs12Content): Content {
 
 function pemContent(text: string, password: string | null, where: string): Content {
   const blocks = pemBlocks(text);
-  if (blocks.length === 0) throw new StoreError(`${where} has neither PEM texts nor a PKCS#12 store`);
+  if (blocks.length === 0) throw new KeyStoreError(`${where} has neither PEM texts nor a PKCS#12 store`);
   const certificates = blocks.flatMap(({ label, text: pem }) => {
     return label.endsWith('CERTIFICATE') ? [parsed(() => new X509Certificate(pem), `a certificate in ${where}`)] : [];
   });
@@ -125,7 +126,7 @@ function parsed<T>(parse: () => T, what: string): T {
   try {
     return parse();
   } catch (error) {
-    throw new StoreError(`${what} cannot be read, or its password is wrong: ${(error as Error).message}`);
+    throw new KeyStoreError(`${what} cannot be read, or its password is wrong: ${(error as Error).message}`);
   }
 }
 

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import { S3Client } from '../../../engine/buckets/s3/s3-client.ts';
 import { s3Options } from '../../../engine/buckets/s3/s3-settings.ts';
-import { StoreSettings } from '../../../engine/buckets/store-settings.ts';
+import { BucketSettings } from '../../../engine/buckets/store-settings.ts';
 import { findProgram } from './find-program.ts';
 import { freePort } from './free-port.ts';
 import { type Skippable, skipForWant } from './skip.ts';
@@ -64,7 +64,7 @@ export async function startS3Server(t: Skippable): Promise<S3Server | null> {
     }),
     async newBucket() {
       const bucket = `bucket-${++bucketCount}`;
-      const client = new S3Client(s3Options(bucket, new StoreSettings(new Map(), ''), server.environment()));
+      const client = new S3Client(s3Options(bucket, new BucketSettings(new Map(), ''), server.environment()));
       await client.call({ what: `Making ${bucket}`, method: 'PUT', key: '', expects: [409] }, undefined);
       client.close();
       return bucket;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ClusterView, compare, repair } from '../../../../cli/remote/compare.ts';
+import { compare, repair, type TierView } from '../../../../cli/remote/compare.ts';
 import { restoreEpochStep } from '../../../../engine/base/restore.ts';
 import { markedSegmentId } from '../../../../engine/base/segment-mark.ts';
 import { AivenLayout } from '../../../../engine/buckets/aiven/aiven-layout.ts';
@@ -26,7 +26,7 @@ function world() {
   };
   /** The two lists are the cluster's before and after the bucket is listed. */
   const run = async (before: RemoteSegment[], after = before, claimed: string[] = []) => {
-    const views = [before, after].map((segments): ClusterView => {
+    const views = [before, after].map((segments): TierView => {
       const catalogue = new Catalogue();
       for (const segment of segments) catalogue.replay({ kind: 'segment', segment }, 0);
       const topics = new Map([[idOf('topic'), { name: 'orders-1.eu', leaderEpochs: Array(8).fill(5) }]]);

@@ -9,9 +9,9 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { openAddress } from '../../../../engine/buckets/open-address.ts';
 import { openSegmentStore } from '../../../../engine/buckets/open-segment-store.ts';
-import { type Environment, fromPropertiesFile, fromWebIdentity } from '../../../../engine/buckets/s3/credentials.ts';
+import { fromPropertiesFile, fromWebIdentity, type Variables } from '../../../../engine/buckets/s3/credentials.ts';
 import { s3Options } from '../../../../engine/buckets/s3/s3-settings.ts';
-import { StoreSettings } from '../../../../engine/buckets/store-settings.ts';
+import { BucketSettings } from '../../../../engine/buckets/store-settings.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../../../support/samples/aiven-keys.ts';
@@ -20,8 +20,8 @@ import { writeKeyPair } from '../../../support/samples/tiered-segments.ts';
 const home = makeTempDir();
 const mapOf = (keys: Record<string, string>) => new Map(Object.entries(keys));
 const keysInEnvironment = { HOME: home, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
-const optionsOf = (keys: Record<string, string>, env: Environment, bucket = 'bucket') => {
-  return s3Options(bucket, new StoreSettings(mapOf(keys), ''), env);
+const optionsOf = (keys: Record<string, string>, env: Variables, bucket = 'bucket') => {
+  return s3Options(bucket, new BucketSettings(mapOf(keys), ''), env);
 };
 
 test('A wrong configuration names its key and shows no secret', () => {

@@ -3,6 +3,9 @@
 import { type StopSignal, StoreError, type StoreFailure } from '../base/object-store.ts';
 import { checkSignal, untilStopped } from './stopping.ts';
 
+/** A call that has waited for its turn or run for so long fails as `unreachable`. */
+const defaultLimitMs = 120_000;
+
 const reasons: Readonly<Record<string, StoreFailure>> = {
   ENOENT: 'missing',
   EACCES: 'forbidden',
@@ -34,8 +37,10 @@ export async function unless<T>(work: Promise<T>, ...codes: string[]): Promise<T
 export class FileCalls {
   private freeCount: number;
   private readonly waiting = new Set<() => void>();
+  private readonly limitMs: number;
 
-  constructor(parallelCount: number) {
+  constructor(parallelCount: number, limitMs = defaultLimitMs) {
+    this.limitMs = limitMs;
     this.freeCount = parallelCount;
   }
 
@@ -51,7 +56,7 @@ export class FileCalls {
     else await this.turn(what, signal);
     const work = call().finally(() => this.release());
     try {
-      return await untilStopped(work, signal, what);
+      return await this.inTime(work, signal, what);
     } catch (error) {
       if (undo !== undefined) void Promise.allSettled([work.then(undo)]);
       if (error instanceof StoreError) throw error;
@@ -60,11 +65,22 @@ export class FileCalls {
     }
   }
 
+  private async inTime<T>(work: Promise<T>, signal: StopSignal | undefined, what: string): Promise<T> {
+    const { promise: late, reject } = Promise.withResolvers<never>();
+    const fail = () => reject(new StoreError('unreachable', `${what} failed: no answer for ${this.limitMs} ms`));
+    const timer = setTimeout(fail, this.limitMs);
+    try {
+      return await untilStopped(Promise.race([work, late]), signal, what);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
   private async turn(what: string, signal: StopSignal | undefined): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.waiting.add(resolve);
     try {
-      await untilStopped(promise, signal, what);
+      await this.inTime(promise, signal, what);
     } catch (error) {
       // The turn may have come at the same moment.
       if (!this.waiting.delete(resolve)) this.release();

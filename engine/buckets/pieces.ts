@@ -1,7 +1,7 @@
 // Streams of bytes, cut and counted.
 import { type Body, type ByteRange, type ByteStream, StoreError } from '../base/object-store.ts';
 
-export function piecesOf(body: Body): ByteStream | Iterable<Uint8Array> {
+function piecesOf(body: Body): ByteStream | Iterable<Uint8Array> {
   return body instanceof Uint8Array ? [body] : body;
 }
 

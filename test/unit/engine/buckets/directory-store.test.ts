@@ -69,6 +69,14 @@ test('A long list has pages, and follows no link', async (t) => {
   assert.deepEqual(await keysIn(new DirectoryStore(root)), keys);
 });
 
+test('A call that hangs fails in time, and so does one that waits behind it', async () => {
+  const calls = new FileCalls(1, 10);
+  const hang = () => calls.run('Reading', undefined, () => new Promise(() => {}));
+  await Promise.all(
+    [hang(), hang()].map((call) => assert.rejects(call, { reason: 'unreachable', message: /no answer/ })),
+  );
+});
+
 test('Callers can stop waiting for a file system that hangs, and no further call is made to it', async () => {
   const calls = new FileCalls(1);
   const hung = Promise.withResolvers<string>();

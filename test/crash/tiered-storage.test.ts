@@ -1,0 +1,133 @@
+/** Two brokers with a tier in a directory. They are killed while they copy, and while they delete. */
+import assert from 'node:assert/strict';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { alterConfigs } from '../../client/alter-configs.ts';
+import { connect } from '../../client/client.ts';
+import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { readTierStatus } from '../../client/tier-status.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { segmentState } from '../../engine/remote/segment-metadata.ts';
+import { TestCluster } from '../support/nodes/cluster.ts';
+import { freePorts } from '../support/nodes/free-port.ts';
+import { scrape } from '../support/nodes/read-metrics.ts';
+import { runCommand } from '../support/nodes/run-command.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
+import { eventually, until } from '../support/nodes/until.ts';
+
+const store = join(tempDirFor({ after }), 'store');
+mkdirSync(store);
+const [metricsPort] = await freePorts(1);
+const properties = { ...tieringProperties(store), 'rsm.config.some.secret': 'hunter2' };
+const cluster = await TestCluster.start(
+  [
+    { id: 1, properties: { ...properties, 'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}` } },
+    { id: 2, properties, roles: 'broker' },
+  ],
+  { after },
+);
+const client = await connect({ bootstrap: cluster.bootstrap(1) });
+after(() => client.close());
+
+/** With replicas on both brokers; `leader` leads. */
+async function create(name: string, leader: number): Promise<TieredTopic> {
+  const configs = Object.entries(tieredAtOnce).map(([name, value]) => ({ name, value }));
+  const assignments = [{ partitionIndex: 0, brokerIds: [leader, 3 - leader] }];
+  const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }];
+  const answer = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true });
+  assert.equal(answer.topics[0].errorCode, 0, answer.topics[0].errorMessage ?? '');
+  await cluster.informed();
+  return new TieredTopic(client, name, store);
+}
+
+function limitCopies(node: number, bytesPerSecond: string): Promise<void> {
+  const set = new Map([['remote.log.manager.copy.max.bytes.per.second', bytesPerSecond]]);
+  return alterConfigs(client, { type: resourceType.broker, name: String(node) }, { set });
+}
+
+test('a store that is gone delays nothing but the copies, and status, metrics and log say why', async () => {
+  const topic = await create('gone', 1);
+  await topic.write(100);
+  await topic.leftDisk();
+  renameSync(store, `${store}-away`);
+  writeFileSync(store, '');
+  await topic.write(100);
+  await until(async () => (await scrape(metricsPort)).value('millrace_tier_failing', { work: 'copy' }) === 1);
+  const errors = 'kafka_server_brokertopicmetrics_remotecopyerrors_total';
+  await until(async () => (await scrape(metricsPort)).value(errors, { topic: 'gone' })! >= 3);
+  assert.equal(await topic.offset('earliest-local'), 100);
+  const args = ['bin/millrace.js', 'status', '--server', cluster.bootstrap(1)];
+  const { stdout } = await runCommand(process.execPath, args);
+  assert.match(stdout, /On broker 1, since .*, segments cannot be copied to tiered storage, and stay on disk: .*store/);
+  assert.ok(cluster.node(1).running.lines.some((line) => line.includes('segments cannot be copied')));
+  rmSync(store);
+  renameSync(`${store}-away`, store);
+  await topic.leftDisk();
+  await topic.tidy();
+  await topic.assertReadable();
+  await until(async () => (await readTierStatus(client, 1))!.problems.length === 0);
+});
+
+test("the store's settings are neither described nor logged", async () => {
+  const described = JSON.stringify(
+    await describeConfigs(client, [{ type: resourceType.broker, name: '1' }], { includeSynonyms: true }),
+  );
+  assert.match(described, /rsm\.config\.some\.secret/);
+  assert.doesNotMatch(described + cluster.node(1).running.output(), /hunter2/);
+});
+
+test('a leader is killed within a copy, and a topic is deleted while it is down', async () => {
+  const [kept, deleted] = [await create('kept', 2), await create('deleted', 2)];
+  for (const topic of [kept, deleted]) await topic.write(100);
+  for (const topic of [kept, deleted]) await topic.leftDisk();
+  await limitCopies(2, '1');
+  // The thread learns of this topic no earlier than of the quota.
+  const cut = await create('cut', 2);
+  await cut.write(100);
+  const hanging = await eventually(async () => (await cut.segments())[0]);
+  assert.equal(hanging.state, segmentState.copyStarted);
+  await client.admin.deleteTopic('deleted');
+  await cluster.node(2).kill();
+  for (const topic of [kept, cut]) {
+    await topic.write(100);
+    await topic.leftDisk();
+    await topic.tidy((segments) => segments.every(({ segmentId }) => segmentId !== hanging.segmentId));
+    await topic.assertReadable();
+  }
+  await deleted.tidy((segments) => segments.length === 0);
+  await cluster.node(2).start();
+  await until(async () => (await client.admin.topic('kept')).partitions[0].inSyncReplicas.length === 2);
+});
+
+test('DeleteRecords and retention move the log start through the tier, and a killed node keeps it', async () => {
+  const topic = await create('expiring', 1);
+  for (let round = 0; round < 3; round++) {
+    await topic.write(100);
+    await topic.leftDisk();
+  }
+  await client.admin.deleteRecords([{ topic: 'expiring', partition: 0, offset: 150 }]);
+  await topic.tidy((segments) => segments[0].endOffset >= 150);
+  await topic.assertReadable(150);
+  await topic.set({ 'retention.ms': '1' });
+  await topic.tidy((segments) => segments.length === 0);
+  assert.equal(await topic.offset('earliest'), 300);
+  await topic.set({ 'retention.ms': '-1' });
+  await topic.write(100);
+  await topic.leftDisk();
+  await cluster.node(1).kill();
+  await cluster.node(1).start();
+  await topic.assertReadable(300);
+});
+
+test('tiering is turned off only together with the deletion of its segments', async () => {
+  const topic = await create('disabled', 1);
+  await topic.write(100);
+  await topic.leftDisk();
+  await assert.rejects(topic.set({ 'remote.storage.enable': 'false' }), /without deleting remote data/);
+  await topic.set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' });
+  await topic.tidy((segments) => segments.length === 0);
+  await topic.write(10);
+  await topic.assertReadable(100);
+});

@@ -16,7 +16,7 @@ remote.log.manager.follower.thread.pool.size | INT | 2 | [1,...] | medium | clus
 remote.log.manager.task.interval.ms | LONG | 30000 | [1,...] | low | read-only | How often each partition is looked at for segments to copy or to remove.
 remote.log.manager.thread.pool.size | INT | 2 | [1,...] | medium | read-only, no effect | Deprecated: threads of the remote log manager before it had pools for each kind of work.
 remote.log.metadata.custom.metadata.max.bytes | INT | 128 | [0,...] | low | read-only | Largest piece of its own data that a storage plug-in may keep with a segment's metadata.
-remote.log.metadata.manager.class.name | STRING | org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager | non-empty string | medium | read-only, no effect | Java class of the plug-in that keeps metadata of remote segments in Apache Kafka; the default keeps them in a topic.
+remote.log.metadata.manager.class.name | STRING | org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager | non-empty string | medium | read-only, no effect | Java class of the plug-in that keeps metadata of remote segments in Apache Kafka. The default, which keeps them in a topic, is built in; any other stops the start.
 remote.log.metadata.manager.class.path | STRING | null | | medium | read-only, no effect | Where that class is loaded from.
 remote.log.metadata.manager.impl.prefix | STRING | rlmm.config. | non-empty string | medium | read-only | Keys with this prefix configure the topic __remote_log_metadata and its client.
 remote.log.metadata.manager.listener.name | STRING | null | non-empty string | medium | read-only | Listener through which the broker reads and writes __remote_log_metadata; without it, the one between brokers.

@@ -1,0 +1,113 @@
+/** One broker of Apache Kafka with its LocalTieredStorage and one of Millrace share a tier, and take turns as leader. */
+import assert from 'node:assert/strict';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { type Client, connect } from '../../client/client.ts';
+import { alterReassignments } from '../../client/reassignments.ts';
+import { writeRemoteEvents } from '../../client/remote-metadata.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import * as records from '../../engine/remote/metadata-records.ts';
+import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { requireJars } from '../support/apache/maven-jars.ts';
+import { TestCluster } from '../support/nodes/cluster.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
+import { until } from '../support/nodes/until.ts';
+
+const [ours, apache] = [1, 2];
+const { remoteMetadataTopic } = records;
+
+/** The first replica leads. */
+async function place(client: Client, topic: string, replicas: readonly number[]): Promise<void> {
+  assert.deepEqual(await alterReassignments(client, [{ topic, partition: 0, replicas }], true), []);
+  await until(async () => {
+    const election = { electionType: 0, topicPartitions: [{ topic, partitions: [0] }], timeoutMs: 10_000 };
+    await client.call(apiKey.ElectLeaders, election, { controller: true });
+    const [{ leader, inSyncReplicas }] = (await client.admin.topic(topic)).partitions;
+    return leader === replicas[0] && inSyncReplicas.toSorted().join() === replicas.toSorted().join();
+  }, `${topic} is on ${replicas}`);
+}
+
+/** Each record is what our codec makes of it, and stands where our partitioner puts it. Answers who wrote them. */
+async function compareRecords(client: Client): Promise<Set<string>> {
+  const ends = await client.admin.offsets(
+    [0, 1, 2].map((partition) => ({ topic: remoteMetadataTopic, partition, at: 'latest' })),
+  );
+  await using reader = client.reader({ topics: [remoteMetadataTopic], from: 'earliest' });
+  const seen = new Set<string>();
+  for (let left = ends.reduce((sum, { offset }) => sum + offset, 0); left > 0; ) {
+    for (const { partition, key, value } of await reader.read()) {
+      const event = records.decodeRemoteEvent(value!);
+      assert.equal(key, null);
+      assert.deepEqual([...records.encodeRemoteEvent(event)], [...value!]);
+      assert.equal(records.metadataPartitionOf(records.partitionOfEvent(event), 3), partition);
+      const { brokerId, state } = event.kind === 'segment' ? event.segment : event;
+      seen.add(`${brokerId}:${state}`);
+      left--;
+    }
+  }
+  return seen;
+}
+
+test('Apache Kafka and Millrace read, continue and expire what the other has tiered', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const artifacts = ['', ':test-fixtures'].map((kind) => `org.apache.kafka:kafka-storage:4.4.0${kind}`);
+  const jars = requireJars(t, 'kafka-storage-4.4.0', artifacts);
+  if (jars === null) return;
+  const store = tempDirFor(t);
+  const properties = {
+    ...tieringProperties(store),
+    'remote.log.storage.manager.class.path': join(dirname(jars), 'kafka-storage-4.4.0-test-fixtures.jar'),
+    'remote.log.metadata.manager.listener.name': 'PLAINTEXT',
+    'rlmm.config.remote.log.metadata.topic.replication.factor': '2',
+    'rlmm.config.remote.log.metadata.topic.min.isr': '1',
+  };
+  const members = [
+    { id: ours, properties },
+    { id: apache, properties, of: 'apache', roles: 'broker' },
+  ] as const;
+  const cluster = await TestCluster.start(members, t);
+  await using client = await connect({ bootstrap: cluster.bootstrap(ours) });
+  await until(async () => (await client.admin.nodes()).length === 2);
+  await client.admin.createTopic({ name: 'shared', partitions: 1, replicationFactor: 2, configs: tieredAtOnce });
+  const topic = new TieredTopic(client, 'shared', store);
+  // A broker that gets the partition anew has to begin from what the other has tiered.
+  const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
+  for (const replicas of turns) {
+    await place(client, 'shared', replicas);
+    await topic.write(500);
+    await topic.leftDisk();
+    await topic.assertReadable();
+    t.diagnostic(`${topic.writtenCount} records are read from the tier by broker ${replicas[0]}`);
+  }
+  for (const [leader, offset] of [
+    [apache, 1200],
+    [ours, 2200],
+  ]) {
+    await place(client, 'shared', [leader, 3 - leader]);
+    await client.admin.deleteRecords([{ topic: 'shared', partition: 0, offset }]);
+    await topic.tidy((segments) => segments[0].endOffset >= offset);
+    await topic.assertReadable(offset);
+  }
+  const all = [ours, apache].flatMap((id) => [0, 1, 2, 3].map((state) => `${id}:${state}`));
+  assert.deepEqual([...(await compareRecords(client))].sort(), all);
+
+  // What Millrace does to keep the topic small: it writes the segments again, and deletes the records before.
+  const segments = await topic.segments();
+  const home = { topic: remoteMetadataTopic, partition: records.metadataPartitionOf(segments[0], 3) };
+  const [{ offset }] = await client.admin.offsets([{ ...home, at: 'latest' }]);
+  await writeRemoteEvents(client, segments.flatMap(records.finishedEvents));
+  await client.admin.deleteRecords([{ ...home, offset }]);
+  await place(client, 'shared', [apache, ours]);
+  await topic.assertReadable(2200);
+  await cluster.node(apache).stop();
+  await cluster.node(apache).start();
+  await place(client, 'shared', [apache, ours]);
+  await topic.assertReadable(2200);
+
+  await place(client, 'shared', [ours, apache]);
+  await topic.write(10);
+  await topic.leftDisk();
+  await client.admin.deleteTopic('shared');
+  await topic.tidy((left) => left.length === 0);
+});

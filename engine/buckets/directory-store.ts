@@ -32,13 +32,17 @@ export class DirectoryStore implements ObjectStore {
   private readonly root: string;
   private readonly createsRoot: boolean;
   private readonly reads = new FileCalls(2);
-  private readonly writes = new FileCalls(1);
+  private readonly writes: FileCalls;
 
-  /** Without `createsRoot`, a root that is not there is `unreachable`: it may be a volume that is not mounted. */
-  constructor(root: string, options: { readonly createsRoot?: boolean } = {}) {
+  /**
+   * Without `createsRoot`, a root that is not there is `unreachable`: it may be a volume that is not mounted.
+   * `writeCount` is how many writes and flushes run at a time.
+   */
+  constructor(root: string, options: { readonly createsRoot?: boolean; readonly writeCount?: number } = {}) {
     this.root = resolve(root);
     this.address = this.root.endsWith(sep) ? this.root : `${this.root}/`;
     this.createsRoot = options.createsRoot ?? false;
+    this.writes = new FileCalls(options.writeCount ?? 1);
   }
 
   async put(key: string, body: Body, signal?: StopSignal): Promise<number> {

@@ -6,6 +6,9 @@ import { s3Options } from './s3/s3-settings.ts';
 import { S3Store } from './s3/s3-store.ts';
 import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 
+/** A command has Node's four threads for files to itself. */
+const writeCount = 4;
+
 /**
  * The store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a broker's
  * keys for S3 (`rsm.config.storage.*`); the environment gives the rest. Sends no request.
@@ -17,7 +20,7 @@ export function openAddress(
 ): ObjectStore {
   const match = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is.exec(text);
   if (match === null) {
-    if (text.trim() !== '' && !/^s3:/i.test(text)) return new DirectoryStore(text, { createsRoot: true });
+    if (text.trim() !== '' && !/^s3:/i.test(text)) return new DirectoryStore(text, { createsRoot: true, writeCount });
     throw new StoreSettingsError(`${JSON.stringify(text)} is neither s3://bucket/prefix nor a directory`);
   }
   const [, scheme, bucket, path] = match;

@@ -35,6 +35,10 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean)
     // Throttles name the brokers of a move that is over.
     if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
   }
+  // Without copying, local limits must equal the topic's, and those change during a restore. By default they do.
+  if (configs.get('remote.log.copy.disable')?.trim().toLowerCase() === 'true') {
+    for (const key of ['local.retention.ms', 'local.retention.bytes']) configs.delete(key);
+  }
   return { replicationFactor, configs, notes };
 }
 

@@ -25,13 +25,17 @@ export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
  * For a time between two backups. The later one alone would lack what compaction, retention or a deletion of records
  * took away after that time.
  */
-export function joined(before: PartitionEntry, after: PartitionEntry): History {
+export function joined(before: PartitionEntry, after: PartitionEntry, atMs: number): History {
   const later = historyOf(after, false);
   const lastOffset = before.endOffset - 1;
   const isInBoth = lastOffset >= Math.max(before.startOffset, after.startOffset);
   const hasDiverged = isInBoth && epochAt(before.segments, lastOffset) !== epochAt(after.segments, lastOffset);
   // An unclean election has replaced records.
   if (hasDiverged || after.endOffset < before.endOffset) return later;
+  // The markers of these transactions may be among records that neither backup has.
+  if (after.startOffset > before.endOffset && before.openTransactions.length > 0) {
+    return (after.segments[0]?.maxTimestampMs ?? atMs + 1) <= atMs ? later : historyOf(before, true);
+  }
   const segments = [...before.segments, ...after.segments.filter(({ endOffset }) => endOffset > lastOffset)];
   return { ...later, startOffset: before.startOffset, certainOffset: before.endOffset, segments };
 }

@@ -14,6 +14,7 @@ import { type Contents, fitted, threats } from './configs.ts';
 import { type Cut, type Cutter, cutAll } from './cut.ts';
 import { activeGroups, addOffsets, groupIn, type PlannedGroup } from './groups.ts';
 import { epochsOf, historyOf, joined } from './history.ts';
+import { grouped, some } from './notes.ts';
 import { markText, readMark } from './progress-mark.ts';
 import { PartitionSource } from './source.ts';
 import { effectiveConfigs, survey, type Target } from './target.ts';
@@ -87,11 +88,11 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
   const active = new Set(await activeGroups(client, all));
   // Members of these groups read the topic under its old name.
   const maySkip = options.skipActiveGroups || options.as !== null;
-  const about = `${active.size === 1 ? 'The group' : 'The groups'} ${some([...active])}`;
-  if (active.size > 0 && maySkip) notes.push(`${about} will get no offsets: they have members`);
-  const advice = 'Stop them and run this again, or add --skip-active-groups';
+  const names = some([...active]);
+  if (active.size > 0 && maySkip) notes.push(`Groups with members get no offsets: ${names}`);
+  const advice = 'Stop the members and run this again, or add --skip-active-groups';
   const obstacle =
-    active.size > 0 && !maySkip ? `${about} cannot get offsets while there are members. ${advice}` : null;
+    active.size > 0 && !maySkip ? `Groups with members cannot get their offsets: ${names}. ${advice}` : null;
   const access = choice.whole === null ? noAccess : await planAccess(client, await place.access(choice.whole), notes);
   return {
     target,
@@ -101,20 +102,6 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
     notes: grouped(notes),
     obstacle,
   };
-}
-
-/** At most so many names in a sentence. */
-function some(names: readonly string[]): string {
-  return names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');
-}
-
-/** Notes that differ only in their topic become one. */
-function grouped(notes: readonly string[]): string[] {
-  const parts = notes.map((note) => /^Topic (\S+): (.*)$/s.exec(note) ?? [note, '', note]);
-  return [...Map.groupBy(parts, ([, , text]) => text)].map(([text, same]) => {
-    const names = same.map(([, name]) => name!).sort();
-    return names[0] === '' ? text! : `${names.length === 1 ? 'Topic' : 'Topics'} ${some(names)}: ${text}`;
-  });
 }
 
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
@@ -171,7 +158,7 @@ async function sourcesOf(place: BackupPlace, topics: readonly ChosenTopic[], atM
     const isCertain = atMs === null || topic.manifest.takenAtMs <= atMs;
     for (const entry of await place.partitions(topic.entry)) {
       const before = earlier[entry.partition];
-      const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry);
+      const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry, atMs!);
       sources.get(topic)!.push(new PartitionSource(place.segments, topic.entry, entry.partition, history));
     }
   });

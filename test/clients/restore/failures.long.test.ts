@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Client, connect } from '../../../client/client.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
 import { MillraceHere } from '../../support/clients/millrace-here.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -74,10 +75,7 @@ after(async () => {
 async function checkEachLeader(topic: string): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await allInSync(topic);
-    assert.ok(
-      JSON.stringify(await scene.storedOf(client, first(topic))) === JSON.stringify(stored),
-      'the batches are equal',
-    );
+    assert.deepEqual(await scene.storedOf(client, first(topic)), stored);
     assert.deepEqual(await scene.committedOf(client, first(topic)), committed);
     const leader = cluster.node(await leaderOf(topic));
     await leader.kill();
@@ -105,10 +103,7 @@ test('a restore goes on after a kill of the leader, between two runs and within 
   await leader.start();
   await allInSync('copied');
   for (const node of [1, 2, 3]) {
-    assert.ok(
-      JSON.stringify(await scene.storedOf(client, first('copied'), node)) === JSON.stringify(stored),
-      `node ${node}`,
-    );
+    assert.deepEqual(await scene.storedOf(client, first('copied'), node), stored);
   }
   await checkEachLeader('copied');
 });
@@ -120,6 +115,39 @@ test('after a restore at once, every replica can lead and serves the records fro
   await client.admin.deleteTopic('borrowed');
   await millrace.run(`backup verify --from ${place}`);
   assert.deepEqual(globSync(join(place, 'segments/**/*.log')), files);
+});
+
+test("Apache Kafka's consumer goes on where its group was, and reads the same from both kinds of restore", async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const tools = new ApacheTools();
+  t.after(() => tools.close());
+  const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
+  const read = async (topic: string, most: number) => {
+    const shown = [
+      'print.partition=true',
+      'print.offset=true',
+      'print.timestamp=true',
+      'print.epoch=true',
+      'print.value=false',
+    ];
+    const printed = await tools.output(tool.consoleConsumer, [
+      ...['--bootstrap-server', cluster.bootstrap(), '--topic', topic, '--group', 'java', '--max-messages', `${most}`],
+      ...['--from-beginning', '--isolation-level', 'read_committed'],
+      ...shown.flatMap((each) => ['--formatter-property', each]),
+    ]);
+    return printed.trim().split('\n').sort();
+  };
+  await read('source', 40);
+  await millrace.run(`backup create --to ${place}`);
+  const rest = await read('source', count - 40);
+  assert.equal(rest.length, count - 40);
+  for (const [name, way] of [
+    ['java-copied', '--copy'],
+    ['java-borrowed', ''],
+  ]) {
+    await millrace.run(`backup restore --from ${place} --topics source --as ${name} ${way}`);
+    assert.deepEqual(await read(name!, count - 40), rest);
+  }
 });
 
 test('Apache Kafka refuses a restore before anything is written', async (t) => {

@@ -154,7 +154,7 @@ test('a group with members stops the restore before anything is written, unless 
   await client.call(apiKey.JoinGroup, join, { coordinatorOf: { group: 'billing' }, newestVersion: 3 });
   assert.match(await restore('--topics orders', 1), /billing.*--skip-active-groups/);
   assert.ok(!(await client.admin.topics()).includes('orders'));
-  assert.match(await restore('--topics orders --skip-active-groups'), /billing.*members.*Restored 1 topic in/s);
+  assert.match(await restore('--topics orders --skip-active-groups'), /no offsets: billing.*Restored 1 topic in/s);
 });
 
 test('an interrupted restore keeps clients out, refuses bad batches, and goes on from the same backup', async () => {

@@ -1,5 +1,6 @@
 /** What the tests of `millrace backup restore` write, and how they look at a partition. */
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { patiently } from '../../../cli/restore/leader.ts';
 import type { Client } from '../../../client/client.ts';
@@ -44,7 +45,7 @@ export async function offsetOf(client: Client, of: TopicPartition, at: 'earliest
   return (await patiently(() => client.admin.offsets([{ ...of, at }])))[0]!.offset;
 }
 
-/** The batches as the leader or another replica has them, in hexadecimal digits. */
+/** The batches as the leader or another replica has them, each as its last offset and its SHA-256. */
 export async function storedOf(client: Client, of: TopicPartition, node?: number) {
   const [start, end] = [await offsetOf(client, of, 'earliest'), await offsetOf(client, of, 'latest')];
   const batches: string[] = [];
@@ -62,7 +63,7 @@ export async function storedOf(client: Client, of: TopicPartition, node?: number
       const { records } = (await client.call(apiKey.Fetch, request, options)).responses[0]!.partitions[0]!;
       const found = splitBatches(records ?? new Uint8Array(0));
       if (found.length === 0) return false;
-      for (const batch of found) batches.push(Buffer.from(batch).toString('hex'));
+      for (const batch of found) batches.push(`${batchNextOffset(batch, 0) - 1} ${hash('sha256', batch)}`);
       offset = batchNextOffset(found.at(-1)!, 0);
     }
     return true;

@@ -119,11 +119,14 @@ const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffse
 
 test('between two backups, the earlier one gives what was deleted or compacted later', () => {
   const before = partition(segment(0, 9), segment(10, 19));
-  const history = joined(before, partition(segment(15, 29), segment(30, 39)));
+  const history = joined(before, partition(segment(15, 29), segment(30, 39)), 5);
   assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
   assert.deepEqual(starts(history.segments), [0, 10, 15, 30]);
   assert.deepEqual(starts(borrowable(history, 40)), [0, 10], 'segments that overlap are copied');
-  assert.deepEqual(starts(joined(before, partition(segment(0, 14), segment(15, 29, 1))).segments), [0, 15]);
+  assert.deepEqual(starts(joined(before, partition(segment(0, 14), segment(15, 29, 1)), 5).segments), [0, 15]);
+  const open = { ...before, openTransactions: [{ producerId: '1', producerEpoch: 0, firstOffset: 18 }] };
+  const acrossGap = (atMs: number) => starts(joined(open, partition(segment(30, 39)), atMs).segments);
+  assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
 });
 
 test('only segments that are whole below the cut are borrowed', () => {

@@ -1,0 +1,15 @@
+/** The sentences of a plan. */
+
+/** At most so many names in a sentence. */
+export function some(names: readonly string[]): string {
+  return names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');
+}
+
+/** Notes that differ only in their topic become one. */
+export function grouped(notes: readonly string[]): string[] {
+  const parts = notes.map((note) => /^Topic (\S+): (.*)$/s.exec(note) ?? [note, '', note]);
+  return [...Map.groupBy(parts, ([, , text]) => text)].map(([text, same]) => {
+    const names = same.map(([, name]) => name!).sort();
+    return names[0] === '' ? text! : `${names.length === 1 ? 'Topic' : 'Topics'} ${some(names)}: ${text}`;
+  });
+}

@@ -20,7 +20,11 @@ import { eventually, until } from '../support/nodes/until.ts';
 const store = join(tempDirFor({ after }), 'store');
 mkdirSync(store);
 const [metricsPort] = await freePorts(1);
-const properties = { ...tieringProperties(store), 'rsm.config.some.secret': 'hunter2' };
+const properties = {
+  ...tieringProperties(store),
+  'rsm.config.some.secret': 'hunter2',
+  'log.cleaner.backoff.ms': '200',
+};
 const cluster = await TestCluster.start(
   [
     { id: 1, properties: { ...properties, 'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}` } },
@@ -130,4 +134,25 @@ test('tiering is turned off only together with the deletion of its segments', as
   await topic.tidy((segments) => segments.length === 0);
   await topic.write(10);
   await topic.assertReadable(100);
+});
+
+test('a compacted topic in the tier has the last value of each key, and its tombstones', async () => {
+  const compacted = { 'cleanup.policy': 'compact', 'delete.retention.ms': '0', 'min.cleanable.dirty.ratio': '0' };
+  const configs = { ...tieredAtOnce, ...compacted, 'millrace.remote.compacted': 'true' };
+  await client.admin.createTopic({ name: 'compacted', partitions: 1, replicationFactor: 2, configs });
+  const topic = new TieredTopic(client, 'compacted', store);
+  await using producer = client.producer({ lingerMs: 100 });
+  for (const round of [['a=1', 'b=1', 'a=2', 'c=1'], ['b', 'c=2', 'c=3'], ['d=1']]) {
+    const pairs = round.map((text) => text.split('='));
+    await Promise.all(pairs.map(([key, value = null]) => producer.send({ topic: 'compacted', key, value })));
+    topic.writtenCount += round.length;
+    await topic.leftDisk();
+  }
+  await using reader = client.reader({ topics: ['compacted'], from: 'earliest' });
+  const read: string[] = [];
+  for await (const { key, value } of reader) {
+    read.push([key, value].flatMap((bytes) => (bytes === null ? [] : new TextDecoder().decode(bytes))).join('='));
+    if (read.at(-1) === 'd=1') break;
+  }
+  assert.deepEqual(read, ['b=1', 'a=2', 'c=1', 'b', 'c=3', 'd=1']);
 });

@@ -11,6 +11,7 @@ import {
   validateGroupConfigs,
   validateTopicConfigs,
 } from '../metadata/config/validate.ts';
+import { internalTopics } from '../metadata/image/states.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { BrokerLayers, ConfigRules, CreatedTopicConfig } from './config-rules.ts';
@@ -34,7 +35,10 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
     validate(type, resourceName, values, layers, before) {
       switch (type) {
         case configResourceType.topic:
-          return refusal(errorCode.INVALID_CONFIG, validateTopicConfigs(values, effective(layers).values, before));
+          return refusal(
+            errorCode.INVALID_CONFIG,
+            validateTopicConfigs(values, effective(layers).values, before) ?? ownTopicProblem(resourceName, values),
+          );
         case configResourceType.broker: {
           const ofBroker = resourceName !== '';
           const isOwn = ofBroker && Number(resourceName) === fixed.nodeId;
@@ -65,6 +69,13 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
         }),
       ),
   };
+}
+
+/** Brokers load these topics from their disks. */
+function ownTopicProblem(topic: string, values: ReadonlyMap<string, string>): string | null {
+  const isOwn = internalTopics.has(topic) || topic === '__remote_log_metadata';
+  const isTiered = values.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
+  return isOwn && isTiered ? `${topic} cannot be tiered, because brokers need all of it on their disks.` : null;
 }
 
 // The source of a value is known only if its synonyms are looked up.

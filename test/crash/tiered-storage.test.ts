@@ -129,6 +129,7 @@ test('tiering is turned off only together with the deletion of its segments', as
   const topic = await create('disabled', 1);
   await topic.write(100);
   await topic.leftDisk();
+  await assert.rejects(new TieredTopic(client, '__remote_log_metadata', store).set(tieredAtOnce), /cannot be tiered/);
   await assert.rejects(topic.set({ 'remote.storage.enable': 'false' }), /without deleting remote data/);
   await topic.set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' });
   await topic.tidy((segments) => segments.length === 0);

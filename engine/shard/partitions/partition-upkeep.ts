@@ -31,6 +31,7 @@ export class PartitionUpkeep {
   private isPlanStale = false;
   /** A look at all open partitions is under way. */
   private isLooking = false;
+  private hasWarnedOfTier = false;
   private readonly offline = new Set<number>();
   /** Directories with logs of a process that died, not all of which are recovered. */
   private readonly unrecovered = new Set<number>();
@@ -212,6 +213,7 @@ export class PartitionUpkeep {
 
   private applyRetention(partition: Partition, next: () => void): void {
     const nowMs = this.clock.wallMs();
+    if (partition.logConfig.isTiered) this.warnIfTieringIsOff(partition);
     partition.log.applyRetention(nowMs, (error, deleted) => {
       if (error !== null) {
         this.logger.warn({ err: error, partition: partition.name }, 'retention failed');
@@ -224,6 +226,15 @@ export class PartitionUpkeep {
       }
       next();
     });
+  }
+
+  private warnIfTieringIsOff({ name }: Partition): void {
+    if (this.hasWarnedOfTier || this.config.effective.values.boolean('remote.log.storage.system.enable')) return;
+    this.hasWarnedOfTier = true;
+    this.logger.warn(
+      { partition: name },
+      'a topic is tiered, but this broker lacks remote.log.storage.system.enable: it reads nothing from the tier, and deletes nothing from disk',
+    );
   }
 
   /** Closes logs that were not used for a while; if very many are open, after a shorter while. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
-import { TierWorld } from './tier-world.ts';
+import { TierWorld } from '../../../support/worlds/tier-world.ts';
 
 /** More than the time that is left to other brokers for unfinished work. */
 const settleRounds = 14;

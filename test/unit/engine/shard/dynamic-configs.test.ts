@@ -1,7 +1,7 @@
 /** Every dynamic key of Apache Kafka takes effect here, is refused, or is logged as having no effect. */
 
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { Request } from '#engine/broker/request.ts';
 import type { BrokerServices } from '#engine/broker/services.ts';
 import { takePart } from '#engine/broker/take-part.ts';
@@ -37,6 +37,8 @@ import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+import { TierWorld } from '../../../support/worlds/tier-world.ts';
+import { TierStage } from '../remote/read/tier-stage.ts';
 
 const dynamicKeys = [...brokerKeys.values(), ...dynamicOnlyBrokerKeys.values()].filter(
   ({ mode }) => mode !== 'read-only',
@@ -83,6 +85,23 @@ class AskedValues extends ConfigValues {
 function noteAsked(shard: Shard, asked: Set<string>): void {
   const { effective } = shard.config;
   shard.config.effective = { ...effective, values: new AskedValues(effective.values, asked) };
+}
+
+/** Copies, deletions and reads of a tier that has started before. */
+async function askedByTier(asked: Set<string>): Promise<void> {
+  const [world, stage] = [new TierWorld(), new TierStage()];
+  await world.run(1);
+  await stage.addSegment([testBatch()]);
+  const partition = await stage.partition();
+  const get = mock.method(ConfigValues.prototype, 'get');
+  world.rules.retentionBytes = 0;
+  world.seal(10);
+  await world.run(2);
+  stage.reads.lookUp(partition, 0, 0, () => {});
+  await stage.take(partition, 0);
+  assert.equal(stage.reads.skipsTieredRecords, false);
+  for (const call of get.mock.calls) asked.add(call.arguments[0]);
+  get.mock.restore();
 }
 
 /** Connections, replication and moves of a broker that has run for a while. */
@@ -206,6 +225,7 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   const asked = new Set<string>();
   await askedByReplicas(asked);
   await askedByCleaner(asked);
+  await askedByTier(asked);
   askedByTransactions(asked);
   await askedByLogIns(asked);
   const values = new AskedValues(state.values, asked);

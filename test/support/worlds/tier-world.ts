@@ -15,11 +15,11 @@ import * as services from '#engine/remote/shard-services.ts';
 import { Tier } from '#engine/remote/tier.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
-import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
-import { linkedPair, MemoryMetadataTopic } from '../../../support/worlds/memory-metadata-topic.ts';
-import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
+import { SeededRandom } from '../samples/seeded-random.ts';
+import { MemoryBucket } from './memory-bucket.ts';
+import { MemoryLogger } from './memory-logger.ts';
+import { linkedPair, MemoryMetadataTopic } from './memory-metadata-topic.ts';
+import { SteppedClock } from './stepped-clock.ts';
 
 export const partition = { topic: 'orders', topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 };
 const intervalMs = 1000;

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { alterConfigs } from '../../client/alter-configs.ts';
 import { connect } from '../../client/client.ts';
+import { resourceType } from '../../client/describe-configs.ts';
 import { fetch, NodeClient } from '../support/clients/calls.ts';
 import { batchesBetween, eagerTier, lookUp, untilOnlyTiered } from '../support/clients/tier-calls.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
@@ -17,6 +19,13 @@ const properties = {
   ...eagerTier,
   'remote.log.storage.manager.class.name': 'org.apache.kafka.server.log.remote.storage.LocalTieredStorage',
   'rsm.config.dir': store,
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'group.share.min.heartbeat.interval.ms': '100',
+  'group.share.heartbeat.interval.ms': '100',
   'log.dirs': `${first},${second}`,
 };
 const node = await startMillrace({ properties }, { after });
@@ -76,6 +85,35 @@ test('DeleteRecords moves the log start within the tier', async () => {
   const found = async (at: number) => (await lookUp(client.wire, 'old', 1, at)).offset;
   assert.deepEqual(await Promise.all([-2, -4, 0, startMs + 91].map(found)), [27, 45, 27, 46]);
   assert.equal(await client.fetchError('old', 1, 26), errorCode.OFFSET_OUT_OF_RANGE);
+});
+
+test('a share group begins at a time in the tier, and reads on from there', async () => {
+  await using own = await connect({ bootstrap: node.bootstrap });
+  const set = new Map([['share.auto.offset.reset', 'by_duration:PT24H']]);
+  await alterConfigs(own, { type: resourceType.group, name: 'workers' }, { set });
+  await using consumer = own.shareConsumer({ group: 'workers', topics: ['moved'] });
+  const offsets = new Set<number>();
+  await until(async () => {
+    for (const record of await consumer.read({ maxWaitMs: 500 })) {
+      offsets.add(record.offset);
+      record.accept();
+    }
+    return offsets.size === 50;
+  });
+});
+
+test('a delayed record is seen once when it lies in the tier', async () => {
+  await client.createTopic('late', 1, { configs: { ...configs, 'millrace.delayed.delivery': 'true' } });
+  await using own = await connect({ bootstrap: node.bootstrap });
+  await using producer = own.producer();
+  await producer.send({ topic: 'late', value: 'once', headers: [{ key: 'millrace.deliver-after', value: '200' }] });
+  await until(async () => (await client.offset('late', 0, -1)) === 2);
+  for (let count = 0; count < 2; count++) await producer.send({ topic: 'late', value: 'x'.repeat(3000) });
+  await untilOnlyTiered(client.wire, 'late', 0, 3);
+  await using reader = own.reader({ topics: ['late'], from: 'earliest' });
+  const offsets: number[] = [];
+  for await (const { offset } of reader) if (offsets.push(offset) === 3) break;
+  assert.deepEqual(offsets, [1, 2, 3]);
 });
 
 test('a store that fails gives a retriable error, and is read when it is back', async () => {

@@ -1,6 +1,9 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
 import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { findMutation } from './mutations/find-mutation.ts';
+import { mutations } from './mutations/list.ts';
 import { range } from './run-seeds.ts';
 
 const kinds = [
@@ -13,4 +16,12 @@ const kinds = [
 for (const { name, seeds, kind } of kinds) {
   test(`the tier loses nothing, changes nothing and keeps no orphans, with ${name}: seeds 1 to ${seeds}`, (t) =>
     assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
+}
+
+const ofTier = mutations.filter(({ withTier }) => withTier === true);
+
+for (const mutation of byLength([], ofTier)) {
+  test(`a mutation is found: ${mutation.name}`, async () => {
+    assert.notEqual((await findMutation(mutation)).seeds, null, 'no seed fails');
+  });
 }

@@ -16,6 +16,8 @@ export interface Mutation {
   readonly withShares?: boolean;
   /** Uses seeds with delayed records. */
   readonly withDelays?: boolean;
+  /** Uses seeds with tiered storage, on whole brokers. */
+  readonly withTier?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -429,9 +431,26 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a new leader forgets the stored states of records',
     file: 'engine/shard/share/led-share.ts',
-    from: 'records.restore(stateBatches,',
+    from: 'records.restore(first.stateBatches,',
     to: 'records.restore([],',
     seeds: 50,
     withShares: true,
+  },
+  {
+    name: 'markers in the local log do not abort records in the tier',
+    file: 'engine/shard/remote/read/page-reads.ts',
+    from: 'aborted: [...page.aborted, ...local]',
+    to: 'aborted: page.aborted',
+    seeds: 200,
+    withTransactions: true,
+    withTier: true,
+  },
+  {
+    name: 'a follower begins behind the tier without its producers',
+    file: 'engine/replica/follower.ts',
+    from: '{ ...found, logStartOffset }',
+    to: '{ ...found, logStartOffset, producerSnapshot: null }',
+    seeds: 50,
+    withTier: true,
   },
 ];

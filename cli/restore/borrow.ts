@@ -16,8 +16,8 @@ import type { SegmentEntry } from '../backup/manifest.ts';
 import { type BackupPlace, folders } from '../backup/place.ts';
 import type { History } from './history.ts';
 import { pause } from './leader.ts';
-import type { Plan, PlannedTopic } from './plan.ts';
-import type { PartitionSource } from './source.ts';
+import type { PlannedTopic, RestorePlan } from './plan.ts';
+import type { BackedPartition } from './source.ts';
 
 const trialMs = 30_000;
 const random = new SystemRandom();
@@ -25,7 +25,7 @@ const random = new SystemRandom();
 /** Null if a topic's segments can be borrowed. */
 export function whyNotAtOnce(
   configs: ReadonlyMap<string, string>,
-  sources: readonly PartitionSource[],
+  sources: readonly BackedPartition[],
   address: string,
   tier: string | null,
 ): string | null {
@@ -53,7 +53,7 @@ export function borrowable({ segments, startOffset }: History, endOffset: number
 }
 
 /** Keeps prune away from the backups that the cluster will read. Returns the names of the pins. */
-export async function pin(place: BackupPlace, { topics, target: { clusterId } }: Plan): Promise<string[]> {
+export async function pin(place: BackupPlace, { topics, target: { clusterId } }: RestorePlan): Promise<string[]> {
   const uses = topics.flatMap(({ name, isAtOnce, chosen: { manifest, before } }) =>
     isAtOnce ? [manifest.id, ...(before === null ? [] : [before.manifest.id])].map((id) => ({ id, name })) : [],
   );
@@ -71,7 +71,12 @@ export async function pin(place: BackupPlace, { topics, target: { clusterId } }:
 }
 
 /** Enters the borrowed segments that `__remote_log_metadata` lacks. `ids`: those of the new topics. */
-export async function publish(client: Client, place: BackupPlace, plan: Plan, ids: ReadonlyMap<PlannedTopic, string>) {
+export async function publish(
+  client: Client,
+  place: BackupPlace,
+  plan: RestorePlan,
+  ids: ReadonlyMap<PlannedTopic, string>,
+) {
   const topics = plan.topics.filter(({ isAtOnce }) => isAtOnce);
   if (topics.length === 0) return;
   const catalogue = topics.some(({ isBegun }) => isBegun) ? await readCatalogue(client) : null;
@@ -97,7 +102,7 @@ export async function publish(client: Client, place: BackupPlace, plan: Plan, id
 }
 
 /** Reads the first borrowed record through a broker, whose keys may not reach the backup. Returns what went wrong. */
-export async function tryReading(client: Client, { topics }: Plan): Promise<string[]> {
+export async function tryReading(client: Client, { topics }: RestorePlan): Promise<string[]> {
   const topic = topics.find(({ isAtOnce }) => isAtOnce);
   const records = topic?.partitions.find(({ borrowed }) => borrowed.length > 0)?.records;
   if (topic === undefined || records === undefined) return [];

@@ -7,10 +7,10 @@ import { pin, publish, tryReading } from './borrow.ts';
 import { fill } from './fill.ts';
 import { restoreGroup } from './groups.ts';
 import { patiently } from './leader.ts';
-import type { Plan, PlannedTopic } from './plan.ts';
+import type { PlannedTopic, RestorePlan } from './plan.ts';
 import { createTopic, openTopics } from './target.ts';
 
-export interface Outcome {
+export interface RestoreOutcome {
   readonly topicIds: ReadonlyMap<PlannedTopic, string>;
   readonly pins: readonly string[];
   /** What does not work although everything was done, in sentences. */
@@ -27,9 +27,9 @@ export interface Watcher {
 export async function carryOut(
   lanes: readonly Client[],
   place: BackupPlace,
-  plan: Plan,
+  plan: RestorePlan,
   watcher: Watcher,
-): Promise<Outcome> {
+): Promise<RestoreOutcome> {
   const client = lanes[0]!;
   const pins = await pin(place, plan);
   const topicIds = new Map<PlannedTopic, string>();

@@ -9,8 +9,8 @@ import { CommandError } from '../kit/command-error.ts';
 import type { CommonOptions, Context } from '../millrace/context.ts';
 import { Progress } from '../millrace/progress.ts';
 import { carryOut } from './carry-out.ts';
-import { makePlan, type Plan, type RestoreOptions } from './plan.ts';
-import { Report } from './report.ts';
+import { makePlan, type RestoreOptions, type RestorePlan } from './plan.ts';
+import { RestoreReport } from './report.ts';
 import { readTime } from './time.ts';
 
 interface Flags extends CommonOptions {
@@ -33,7 +33,7 @@ export async function restore(command: Command, context: Context): Promise<void>
   const flags = command.optsWithGlobals<Flags>();
   if (flags.as !== undefined && flags.topics?.length !== 1)
     throw new CommandError('--as needs --topics with one topic');
-  const report = new Report(context, flags.format);
+  const report = new RestoreReport(context, flags.format);
   const at = flags.at === undefined ? null : readTime(flags.at);
   if (at !== null) report.say(at.explanation);
   const options: RestoreOptions = {
@@ -65,7 +65,7 @@ export async function restore(command: Command, context: Context): Promise<void>
 }
 
 /** Null if the place can only be read, as a snapshot or with the keys of a reader. */
-async function lockOf({ objects }: BackupPlace, report: Report): Promise<Lock | null> {
+async function lockOf({ objects }: BackupPlace, report: RestoreReport): Promise<Lock | null> {
   try {
     return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });
   } catch (error) {
@@ -75,7 +75,13 @@ async function lockOf({ objects }: BackupPlace, report: Report): Promise<Lock | 
   }
 }
 
-async function run(lanes: readonly Client[], place: BackupPlace, plan: Plan, report: Report, context: Context) {
+async function run(
+  lanes: readonly Client[],
+  place: BackupPlace,
+  plan: RestorePlan,
+  report: RestoreReport,
+  context: Context,
+) {
   const shown = new Progress(context.streams.stderr, 'bytes copied');
   let hasClosedTopics = false;
   try {

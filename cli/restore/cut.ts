@@ -18,7 +18,7 @@ export interface Closing {
   readonly isCommit: boolean;
 }
 
-export interface Cut {
+export interface PartitionCut {
   /** Exclusive. The markers follow from here on. */
   readonly endOffset: number;
   readonly closings: readonly Closing[];
@@ -104,7 +104,7 @@ export class Cutter {
   }
 
   /** `committed`: the pending transactions that another partition has committed in time. */
-  finish(committed: ReadonlyMap<bigint, Pending>): Cut {
+  finish(committed: ReadonlyMap<bigint, Pending>): PartitionCut {
     for (const { endOffset } of committed.values()) this.moveTo(endOffset);
     const closings: Closing[] = [];
     for (const [producerId, { open }] of this.producers) {
@@ -144,7 +144,7 @@ const markerSpreadMs = 30_000;
  * The markers of a transaction are written one after the other, so the time may fall between them. It counts as
  * committed with the first one, and the other partitions get theirs.
  */
-export function cutAll(cutters: readonly Cutter[]): Cut[] {
+export function cutAll(cutters: readonly Cutter[]): PartitionCut[] {
   const pending = cutters.map((cutter) => cutter.pending());
   const lastEnds = new Map<bigint, LastEnd>();
   cutters.forEach(({ producers }, index) => {

@@ -11,13 +11,13 @@ import { noAccess, type PlannedAccess, planAccess } from './access.ts';
 import { borrowable, whyNotAtOnce } from './borrow.ts';
 import { type Backups, type ChosenTopic, choose } from './choose.ts';
 import { type Contents, fitted, threats } from './configs.ts';
-import { type Cut, type Cutter, cutAll } from './cut.ts';
+import { type Cutter, cutAll, type PartitionCut } from './cut.ts';
 import { activeGroups, addOffsets, groupIn, type PlannedGroup } from './groups.ts';
 import { epochsOf, historyOf, joined } from './history.ts';
 import { grouped, some } from './notes.ts';
 import { markText, readMark } from './progress-mark.ts';
-import { PartitionSource } from './source.ts';
-import { effectiveConfigs, survey, type Target } from './target.ts';
+import { BackedPartition } from './source.ts';
+import { effectiveConfigs, survey, type TargetCluster } from './target.ts';
 import { timeText } from './time.ts';
 
 export interface RestoreOptions {
@@ -32,8 +32,8 @@ export interface RestoreOptions {
 }
 
 export interface PlannedPartition {
-  readonly records: PartitionSource;
-  readonly cut: Cut;
+  readonly records: BackedPartition;
+  readonly cut: PartitionCut;
   /** The first segments, which stay in the backup; the rest is copied. */
   readonly borrowed: readonly SegmentEntry[];
 }
@@ -55,8 +55,8 @@ export interface PlannedTopic {
   readonly partitions: readonly PlannedPartition[];
 }
 
-export interface Plan {
-  readonly target: Target;
+export interface RestorePlan {
+  readonly target: TargetCluster;
   readonly topics: readonly PlannedTopic[];
   readonly groups: readonly PlannedGroup[];
   readonly access: PlannedAccess;
@@ -67,7 +67,7 @@ export interface Plan {
 }
 
 /** Throws CommandError, DamagedBackup, StoreError and the client's errors. */
-export async function makePlan(client: Client, place: BackupPlace, options: RestoreOptions): Promise<Plan> {
+export async function makePlan(client: Client, place: BackupPlace, options: RestoreOptions): Promise<RestorePlan> {
   const target = await survey(client);
   const ids = await idsToUse(place, target, options);
   const choice = await choose(backupsOf(place, ids), options.topics, options.atMs);
@@ -105,7 +105,7 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
 }
 
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
-async function idsToUse(place: BackupPlace, { topics }: Target, options: RestoreOptions): Promise<string[]> {
+async function idsToUse(place: BackupPlace, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
   const ids = await place.backupIds();
   const names = options.as === null ? (options.topics ?? [...topics.keys()]) : [options.as];
   const marks = names.flatMap((name) => readMark(topics.get(name) ?? '') ?? []);
@@ -120,7 +120,7 @@ function backupsOf(place: BackupPlace, ids: readonly string[]): Backups {
     manifest: (id) => manifests.getOrInsertComputed(id, () => place.manifest(id)),
     async hadRecords({ entry }, timeMs) {
       for (const each of await place.partitions(entry)) {
-        const source = new PartitionSource(place.segments, entry, each.partition, historyOf(each, false));
+        const source = new BackedPartition(place.segments, entry, each.partition, historyOf(each, false));
         if (await source.beginsBy(timeMs)) return true;
       }
       return false;
@@ -128,7 +128,12 @@ function backupsOf(place: BackupPlace, ids: readonly string[]): Backups {
   };
 }
 
-function withoutExisting(topics: readonly ChosenTopic[], target: Target, options: RestoreOptions, notes: string[]) {
+function withoutExisting(
+  topics: readonly ChosenTopic[],
+  target: TargetCluster,
+  options: RestoreOptions,
+  notes: string[],
+) {
   const nameOf = ({ entry }: ChosenTopic): string => options.as ?? entry.name;
   const existing = topics.filter((topic) => {
     const text = target.topics.get(nameOf(topic));
@@ -152,28 +157,31 @@ function withoutExisting(topics: readonly ChosenTopic[], target: Target, options
 }
 
 async function sourcesOf(place: BackupPlace, topics: readonly ChosenTopic[], atMs: number | null) {
-  const sources = new Map<ChosenTopic, PartitionSource[]>(topics.map((topic) => [topic, []]));
+  const sources = new Map<ChosenTopic, BackedPartition[]>(topics.map((topic) => [topic, []]));
   await inParallel(topics, requestsAtOnce, async (topic) => {
     const earlier = topic.before === null ? [] : await place.partitions(topic.before.entry);
     const isCertain = atMs === null || topic.manifest.takenAtMs <= atMs;
     for (const entry of await place.partitions(topic.entry)) {
       const before = earlier[entry.partition];
       const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry, atMs!);
-      sources.get(topic)!.push(new PartitionSource(place.segments, topic.entry, entry.partition, history));
+      sources.get(topic)!.push(new BackedPartition(place.segments, topic.entry, entry.partition, history));
     }
   });
   return sources;
 }
 
-async function cutsOf(sources: readonly PartitionSource[], atMs: number | null): Promise<Map<PartitionSource, Cut>> {
+async function cutsOf(
+  sources: readonly BackedPartition[],
+  atMs: number | null,
+): Promise<Map<BackedPartition, PartitionCut>> {
   if (atMs === null) return new Map(sources.map((source) => [source, wholeOf(source)]));
-  const cutters = new Map<PartitionSource, Cutter>();
+  const cutters = new Map<BackedPartition, Cutter>();
   await inParallel(sources, requestsAtOnce, async (source) => void cutters.set(source, await source.cutter(atMs)));
   const cuts = cutAll(sources.map((source) => cutters.get(source)!));
   return new Map(sources.map((source, index) => [source, cuts[index]!]));
 }
 
-function wholeOf({ history: { endOffset, openTransactions } }: PartitionSource): Cut {
+function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): PartitionCut {
   const closings = openTransactions.map(({ producerId, producerEpoch }) => {
     return { producerId: BigInt(producerId), producerEpoch, isCommit: false };
   });
@@ -181,16 +189,16 @@ function wholeOf({ history: { endOffset, openTransactions } }: PartitionSource):
 }
 
 interface Facts {
-  readonly target: Target;
+  readonly target: TargetCluster;
   readonly options: RestoreOptions;
   readonly notes: string[];
-  readonly cuts: ReadonlyMap<PartitionSource, Cut>;
+  readonly cuts: ReadonlyMap<BackedPartition, PartitionCut>;
   readonly newestId: string;
   /** Of the backups. */
   readonly address: string;
 }
 
-function planTopic(chosen: ChosenTopic, sources: readonly PartitionSource[], facts: Facts): PlannedTopic {
+function planTopic(chosen: ChosenTopic, sources: readonly BackedPartition[], facts: Facts): PlannedTopic {
   const { target, options, cuts } = facts;
   const { entry, manifest } = chosen;
   const name = options.as ?? entry.name;
@@ -244,7 +252,7 @@ function planTopic(chosen: ChosenTopic, sources: readonly PartitionSource[], fac
   };
 }
 
-function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<string, string>, target: Target) {
+function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<string, string>, target: TargetCluster) {
   if (name !== entry.name) return 'the old one belongs to the old name';
   if (manifest.clusterId === target.clusterId || [...target.topics.values()].includes('')) {
     return 'the cluster is not new, and may still have replicas or state of a topic with the old one';

@@ -1,11 +1,11 @@
 /** What a restore prints: its plan first, and a summary at the end. */
 import { bytesText, counted } from '../backup/open-place.ts';
 import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
-import type { Outcome } from './carry-out.ts';
-import { contentsOf, type Plan, type PlannedTopic } from './plan.ts';
+import type { RestoreOutcome } from './carry-out.ts';
+import { contentsOf, type PlannedTopic, type RestorePlan } from './plan.ts';
 import { timeText } from './time.ts';
 
-export class Report {
+export class RestoreReport {
   private readonly context: Context;
   private readonly isJson: boolean;
   private readonly beganMs = performance.now();
@@ -20,7 +20,7 @@ export class Report {
     this.context.streams[this.isJson ? 'stderr' : 'stdout'].write(`${printable(text)}\n`);
   }
 
-  plan(plan: Plan): void {
+  plan(plan: RestorePlan): void {
     this.say(`Plan: ${contentsText(plan)}.`);
     if (!this.isJson && plan.topics.length > 0) {
       const rows = plan.topics.map(topicRow).map(({ sizeBytes, ...row }) => ({ ...row, size: bytesText(sizeBytes) }));
@@ -30,7 +30,7 @@ export class Report {
   }
 
   /** `outcome` is null after a dry run. */
-  end(plan: Plan, outcome: (Outcome & { readonly copiedBytes: number }) | null): void {
+  end(plan: RestorePlan, outcome: (RestoreOutcome & { readonly copiedBytes: number }) | null): void {
     if (this.isJson) {
       const topics = plan.topics.map((topic) => ({ ...topicRow(topic), id: outcome?.topicIds.get(topic) ?? null }));
       const { copiedBytes = 0, pins = [] } = outcome ?? {};
@@ -65,12 +65,12 @@ function topicRow(topic: PlannedTopic) {
   };
 }
 
-function countsOf({ groups, access }: Plan) {
+function countsOf({ groups, access }: RestorePlan) {
   const users = new Set(access.users.map(({ name }) => name)).size;
   return { groups: groups.length, users, quotas: access.quotas.length, permissions: access.acls.length };
 }
 
-function contentsText(plan: Plan): string {
+function contentsText(plan: RestorePlan): string {
   const others = Object.entries(countsOf(plan)).filter(([, count]) => count > 0);
   const texts = others.map(([name, count]) => counted(count, name.slice(0, -1)));
   return [counted(plan.topics.length, 'topic'), ...texts].join(', ');

@@ -19,7 +19,7 @@ const chunkBytes = 4 * 1024 * 1024;
 /** No request to a broker with the default socket.request.max.bytes could carry a larger batch. */
 const mostBatchBytes = 100 * 1024 * 1024;
 
-export class PartitionSource {
+export class BackedPartition {
   readonly partition: number;
   readonly history: History;
   private readonly store: SegmentStore;

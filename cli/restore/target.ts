@@ -13,7 +13,7 @@ import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers, patiently } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';
 
-export interface Target {
+export interface TargetCluster {
   readonly clusterId: string;
   readonly brokerCount: number;
   /** The bucket or directory of its tiered storage; null if it has none. */
@@ -26,7 +26,7 @@ const requestWaitMs = 30_000;
 const operation = { set: 0, remove: 1 } as const;
 
 /** Throws CommandError if the cluster cannot take a restore from this client. */
-export async function survey(client: Client): Promise<Target> {
+export async function survey(client: Client): Promise<TargetCluster> {
   const nodes = await client.admin.nodes();
   await checkBrokers(client, nodes);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });

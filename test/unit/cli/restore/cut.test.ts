@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BatchFacts, type Cut, Cutter, cutAll } from '../../../../cli/restore/cut.ts';
+import { type BatchFacts, Cutter, cutAll, type PartitionCut } from '../../../../cli/restore/cut.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
@@ -11,7 +11,7 @@ const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, prod
 };
 
 /** Each batch has one offset. */
-function cut(logs: readonly (readonly Written[])[], atMs: number): Cut[] {
+function cut(logs: readonly (readonly Written[])[], atMs: number): PartitionCut[] {
   const cutters = logs.map((log) => {
     const hasTransactions = log.some(({ kind }) => kind !== 'plain');
     const cutter = new Cutter(atMs, 0, new Map(), hasTransactions);
@@ -21,7 +21,7 @@ function cut(logs: readonly (readonly Written[])[], atMs: number): Cut[] {
   return cutAll(cutters);
 }
 
-const brief = (cuts: readonly Cut[]): string[] =>
+const brief = (cuts: readonly PartitionCut[]): string[] =>
   cuts.map(({ endOffset, closings }) =>
     [endOffset, ...closings.map((each) => (each.isCommit ? 'commit' : 'abort'))].join(' '),
   );
@@ -118,7 +118,7 @@ function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
 }
 
 /** The batches of transactions that a reader of committed records gets. */
-function committedIn(log: readonly Written[], { endOffset, closings }: Cut): Written[] {
+function committedIn(log: readonly Written[], { endOffset, closings }: PartitionCut): Written[] {
   const markers = closings.map(({ isCommit, producerId }) => batch(isCommit ? 'commit' : 'abort', 0, 0, producerId));
   let open: Written[] = [];
   const committed: Written[] = [];

@@ -9,6 +9,7 @@ import { StoredHeader } from '../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
 import type { TopicCut } from './cut.ts';
+import type { Turns } from './in-parallel.ts';
 import type { PartitionEntry, SegmentEntry } from './manifest.ts';
 import { storedSegment } from './place.ts';
 import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './reuse.ts';
@@ -31,6 +32,8 @@ export interface TieredSegment {
 export interface Copying extends Reading {
   readonly store: SegmentStore;
   readonly segmentBytes: number;
+  /** For reading records, which takes memory. */
+  readonly turns: Turns;
   /** Whether all objects of a segment of an earlier backup are there. */
   exists(segment: SegmentEntry): boolean;
   added(segment: SegmentEntry): void;
@@ -109,6 +112,7 @@ export class PartitionCopy {
 
   /** False: the log was cut meanwhile. */
   private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
+    const endTurn = await this.copying.turns.take();
     try {
       for (const each of tiered) {
         const { startOffset, endOffset } = each.entry;
@@ -123,7 +127,9 @@ export class PartitionCopy {
       await this.closeSegment();
       return false;
     } finally {
-      await this.upload;
+      // Writing a small segment is mostly waiting, and the next partition can be read meanwhile.
+      if ((this.segments.at(-1)?.sizeBytes ?? 0) < this.now.smallBytes) endTurn();
+      await this.upload.finally(endTurn);
     }
   }
 

@@ -13,7 +13,7 @@ import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partit
 import { type Cut, type TopicCut, takeCut } from './cut.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
 import { GroupReader } from './groups.ts';
-import { inParallel, requestsAtOnce } from './in-parallel.ts';
+import { inParallel, requestsAtOnce, Turns } from './in-parallel.ts';
 import { Lock } from './locks.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
 import type { BackupPlace } from './place.ts';
@@ -26,6 +26,8 @@ const mostRounds = 5;
 const mostFetchBytes = 4 * 1024 * 1024;
 /** A segment below this share of the full size is small. */
 const smallShare = 1 / 32;
+/** Partitions whose small segments are being written, beside those that are being read. */
+const smallAtOnce = 32;
 
 export interface CreateOptions {
   /** Names, in which `*` stands for any text; null for the whole cluster. */
@@ -76,6 +78,7 @@ class BackupRun {
   private readonly earlier: EarlierBackups;
   /** Stops the other partitions when one has failed. */
   private readonly failed = new AbortController();
+  private readonly turns: Turns;
   private readonly warnings = new Set<string>();
   /** By topic id, as of the last round. */
   private topics = new Map<string, CopiedTopic>();
@@ -89,6 +92,7 @@ class BackupRun {
   constructor(client: Client, place: BackupPlace, options: CreateOptions) {
     this.place = place;
     this.options = options;
+    this.turns = new Turns(options.parallel);
     this.earlier = new EarlierBackups(place, options.note);
     const fetchBytes = Math.ceil(Math.min(mostFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
     const signal = AbortSignal.any([options.signal, this.failed.signal]);
@@ -157,7 +161,7 @@ class BackupRun {
     const work = [...topics.values()]
       .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
       .flatMap((topic) => topic.cut.ends.map((_, partition) => ({ topic, partition })));
-    await inParallel(work, parallel, async ({ topic, partition }) => {
+    await inParallel(work, parallel + smallAtOnce, async ({ topic, partition }) => {
       const { id, name } = topic.cut.topic;
       if (!topics.has(id)) return;
       try {
@@ -199,6 +203,7 @@ class BackupRun {
       ...this.reading,
       store: this.place.segments,
       segmentBytes,
+      turns: this.turns,
       exists: (segment) => this.earlier.has(cut.topic.id, segment),
       added: (segment) => this.added(cut.topic.id, segment),
       sawProducer: (id) => this.sawProducer(id),

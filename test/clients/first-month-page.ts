@@ -96,6 +96,7 @@ export class TypedPage {
     return text
       .replace('NODE=1', `NODE=${id}`)
       .replaceAll('/var/lib/millrace', data)
+      .replaceAll('/mnt/backups', join(this.hosts[0].home, 'backups'))
       .replace(/host(\d):(909[23])/g, (_, number, usual) => portOf(this.hosts[number - 1], usual))
       .replace(/(?<=\/\/)(?:host\$NODE)?:(909[23])/g, (_, usual) => portOf({ port, controllerPort }, usual))
       .replace(/^process\.roles=.*$/m, (line) => [line, ...sharedMachine].join('\n'));

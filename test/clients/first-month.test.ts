@@ -13,7 +13,7 @@ import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
 import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { isRunning, pidOf } from '../support/nodes/daemon.ts';
-import { eventually, until } from '../support/nodes/until.ts';
+import { until } from '../support/nodes/until.ts';
 import { type PageHost, TypedPage } from './first-month-page.ts';
 
 const page = await TypedPage.open();
@@ -215,16 +215,15 @@ step('week 4: while a node is dead no other may restart; it comes back with its 
 step('days 29 and 30: a backup under load gives back every record and the offsets of groups', async () => {
   const offsets = await groupOffsets(client, 'billing');
   assert.ok(offsets.length > 0);
-  await page.next();
   const saved = [...writer.acknowledged];
-  await page.next();
+  assert.match(await page.next(), /is sound/);
   await writer.goesOn(2);
   await writer.stop();
   for (const host of three) await page.loseDisk(host);
-  await page.next();
-  await eventually(async () =>
-    (await client.admin.allTopics()).flatMap(({ partitions }) => partitions).every(({ leader }) => leader >= 0),
-  );
+  await page.next(3);
+  await client.close();
+  client = await connect({ bootstrap: page.bootstrap });
+  assert.ok((await partitionsOfOrders()).every(({ replicas }) => replicas.length === 3));
   assert.match(await page.next(), /orders/);
   const lines = readFileSync(join(first.home, 'orders.txt'), 'utf8').trimEnd().split('\n');
   const found = new Set(lines);

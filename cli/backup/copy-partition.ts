@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { StoreError } from '../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../engine/base/segment-store.ts';
+import { LeaderEpochs } from '../../engine/log/leader-epochs.ts';
 import { decodeProducerSnapshot } from '../../engine/log/producer-snapshot.ts';
 import { ProducerState } from '../../engine/log/producer-state.ts';
 import * as view from '../../engine/protocol/records/batch-view.ts';
@@ -56,6 +57,8 @@ export class PartitionCopy {
   private readonly now: Present;
   private readonly log: StoredLog;
   private readonly producers = new ProducerState(mostProducers);
+  /** Of `segments`. */
+  private readonly epochs = new LeaderEpochs();
   private segments: SegmentEntry[] = [];
   private startOffset: number;
   /** Everything below is in `segments` or in `builder`. */
@@ -78,7 +81,7 @@ export class PartitionCopy {
   async run(earlier: Earlier | undefined, tiered: readonly TieredSegment[]): Promise<CopiedPartition> {
     const { now, partition } = this;
     const { leaderEpoch } = this.topic.partitions[partition]!;
-    const before = earlier === undefined || needsNewBase(earlier, now) ? null : earlier.entry;
+    const before = earlier === undefined || needsNewBase(earlier.entry, now) ? null : earlier.entry;
     if (before !== null) {
       this.segments = reusable(before, now, this.copying.exists);
       if (leaderEpoch !== before.leaderEpoch) await this.dropDiverged();
@@ -88,8 +91,13 @@ export class PartitionCopy {
       }
       while (this.segments.length > 0 && !(await this.goOnAfter(this.segments.at(-1)!))) this.segments.pop();
     }
+    for (const each of this.segments) this.noteEpochs(each);
     const base = this.segments.length > 0 ? before!.base : null;
     const isWhole = await this.copyAll(tiered);
+    // A tombstone or marker may have come and gone unseen, and the older segments still have what it removed.
+    if (base !== null && now.isCompacted && this.hasGaps && Date.now() - earlier!.takenAtMs >= now.deleteRetentionMs) {
+      return new PartitionCopy(this.copying, this.topic, partition, now).run(undefined, tiered);
+    }
     const { segments } = this;
     const entry: PartitionEntry = {
       partition,
@@ -163,6 +171,7 @@ export class PartitionCopy {
     const fits = entry.startOffset === this.nextOffset || (hasNext && this.segments.length === 0);
     if (!fits || !(await this.agrees(entry)) || !(await copy()) || !(await this.goOnAfter(entry))) return;
     this.segments.push(entry);
+    this.noteEpochs(entry);
     this.copying.added(entry);
   }
 
@@ -176,6 +185,7 @@ export class PartitionCopy {
         if (!(error instanceof StartMoved)) throw error;
         // What was copied so far lies before the log's start now.
         this.segments = [];
+        this.epochs.clear();
         this.builder = null;
         this.startOffset = this.nextOffset = Math.min(error.startOffset, this.now.endOffset);
         this.producers.clear(this.nextOffset);
@@ -218,7 +228,7 @@ export class PartitionCopy {
     const { store, signal, added } = this.copying;
     this.noteProducers();
     this.producers.removeExpired(this.now.takenAtMs, producerExpirationMs);
-    const { entry, content } = this.builder.finish(newSegmentId(), this.nextOffset - 1);
+    const { entry, content } = this.builder.finish(newSegmentId(), this.nextOffset - 1, this.epochs);
     this.builder = null;
     this.segments.push(entry);
     await this.upload;
@@ -229,6 +239,10 @@ export class PartitionCopy {
     this.upload = store.copy(description, content, signal).then(() => added(entry));
     // Its failure is thrown where it is awaited: at the next segment, or at the end.
     this.upload.catch(() => {});
+  }
+
+  private noteEpochs({ leaderEpochs }: SegmentEntry): void {
+    for (const { epoch, startOffset } of leaderEpochs) this.epochs.assign(epoch, startOffset);
   }
 
   private noteProducers(): void {

@@ -2,6 +2,7 @@
 import { resourceType } from '../../client/describe-configs.ts';
 import { refuseError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import type { TopicCut } from './cut.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import type { GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
@@ -44,8 +45,9 @@ export class GroupReader {
       const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } });
       for (const answer of groups) refuseError(answer.errorCode, `share group ${group}`, answer.errorMessage);
       for (const { topicName: topic, topicId, partitions } of groups.flatMap(({ topics }) => topics)) {
-        for (const { partitionIndex: partition, startOffset, leaderEpoch, errorCode } of partitions) {
-          refuseError(errorCode, `share group ${group} in partition ${topic}-${partition}`);
+        for (const { partitionIndex: partition, startOffset, leaderEpoch, errorCode: code } of partitions) {
+          if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+          refuseError(code, `share group ${group} in partition ${topic}-${partition}`);
           const state = { offset: Number(startOffset), leaderEpoch, metadata: '', timeMs: Date.now(), logOffset: -1 };
           if (startOffset >= 0) this.shared.push({ group, topic, topicId, partition, ...state, history: [] });
         }

@@ -25,14 +25,10 @@ export interface Present {
 export const sizeOf = (segments: readonly SegmentEntry[]): number =>
   segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 
-/**
- * Whether a compacted partition is copied anew: because tombstones or markers may have come and gone unseen, or because
- * the copy has doubled or is old, and so holds records that compaction has removed.
- */
-export function needsNewBase({ entry, takenAtMs }: Earlier, now: Present): boolean {
+/** Whether the copy of a compacted partition has doubled or is old, and so holds records that compaction has removed. */
+export function needsNewBase(entry: PartitionEntry, now: Present): boolean {
   if (!now.isCompacted) return false;
   const sizeBytes = sizeOf(entry.segments);
-  if (now.endOffset !== entry.endOffset && now.takenAtMs - takenAtMs >= now.deleteRetentionMs) return true;
   if (sizeBytes > 2 * entry.base.sizeBytes + now.smallBytes) return true;
   return sizeBytes > entry.base.sizeBytes && now.takenAtMs - entry.base.takenAtMs > longestBaseAgeMs;
 }

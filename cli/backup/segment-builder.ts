@@ -1,6 +1,7 @@
 /** Collects batches as one segment, and makes its indexes as a broker does. */
 import type { SegmentContent } from '../../engine/base/segment-store.ts';
-import { type EpochStart, formatEpochs } from '../../engine/log/epoch-checkpoint.ts';
+import type { EpochStart } from '../../engine/log/epoch-checkpoint.ts';
+import type { LeaderEpochs } from '../../engine/log/leader-epochs.ts';
 import { OffsetIndex } from '../../engine/log/offset-index.ts';
 import { encodeProducerSnapshot } from '../../engine/log/producer-snapshot.ts';
 import type { ProducerState } from '../../engine/log/producer-state.ts';
@@ -79,16 +80,17 @@ export class SegmentBuilder {
     else this.runs.push({ bytes, start: at, end: at + sizeBytes });
   }
 
-  /** `endOffset` is inclusive. */
-  finish(segmentId: string, endOffset: number): BuiltSegment {
+  /** `endOffset` is inclusive. `history` gets the segment's epochs: a follower that begins behind it needs all. */
+  finish(segmentId: string, endOffset: number, history: LeaderEpochs): BuiltSegment {
     const { startOffset, sizeBytes, maxTimestampMs, hasDelayMarks, epochs: leaderEpochs } = this;
     this.times.maybeAppend(maxTimestampMs, this.offsetOfMaxTimestamp);
+    for (const each of leaderEpochs) history.assign(each.epoch, each.startOffset);
     const hasAborts = this.aborts.table.count > 0;
     const indexes: Indexes = {
       offset: this.offsets.table.unpersisted(),
       time: this.times.table.unpersisted(),
       producerSnapshot: encodeProducerSnapshot(this.producers.entries(), checksum),
-      leaderEpoch: formatEpochs(leaderEpochs.filter(({ epoch }) => epoch >= 0)),
+      leaderEpoch: history.toFile(),
       transaction: hasAborts ? this.aborts.table.unpersisted() : null,
     };
     const pieces = this.runs.map(({ bytes, start, end }) => bytes.subarray(start, end));

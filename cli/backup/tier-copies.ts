@@ -38,6 +38,7 @@ export async function tieredSegments(
   return (topicId, partition) =>
     (catalogue.of({ topicId, partition })?.segments ?? [])
       .filter((each) => each.state === segmentState.copyFinished && each.epochs[0]?.startOffset === each.startOffset)
+      .filter((each) => each.sizeBytes > 0)
       .map((each) => ({ entry: entryOf(each), copy: () => copy(each) }));
 }
 

@@ -68,6 +68,8 @@ test('a backup goes on when the leader dies, and drops what an unclean election 
     (await backups.read(first)).entry.segments[0]!.segmentId,
   );
   assert.deepEqual(await backups.faults(second), []);
+  const last = storedSegment(third.topics[0]!, 0, (await backups.read(third)).entry.segments.at(-1)!);
+  assert.match(textOf(await backups.place.segments.fetchIndex(last, 'leaderEpoch')), /^0\n2\n0 0\n\d+ 200\n$/);
 });
 
 test('transactions over three brokers are whole', async (t) => {

@@ -225,12 +225,30 @@ test('compaction under a backup loses no key, and backups of a compacted topic d
   const table = new Map(committed.map(({ key, value }) => [textOf(key), textOf(value).slice(0, 3)]));
   assert.equal([...table.values()].filter((value) => value === 'new').length, 200);
   const sizes: number[] = [];
-  for (const label of ['b', 'c', 'd', 'e']) {
-    await rewrite(label);
+  while (!sizes.some((size, at) => size < sizes[at - 1]!)) {
+    assert.ok(sizes.length < 8, String(sizes));
+    await rewrite('next');
     sizes.push((await backups.create()).topics[0]!.sizeBytes);
   }
-  assert.ok(
-    sizes.some((size, at) => size < sizes[at - 1]!),
-    String(sizes),
-  );
+});
+
+test('a key whose tombstone came and went between two backups does not stay in the second', async () => {
+  const configs = {
+    'cleanup.policy': 'compact',
+    'segment.ms': '50',
+    'min.cleanable.dirty.ratio': '0',
+    'delete.retention.ms': '1',
+  };
+  await client.admin.createTopic({ name: 'forgetful', partitions: 1, configs });
+  await fill(client, 'forgetful', 500);
+  const backups = new Backups(client, ['forgetful']);
+  await backups.create();
+  await using producer = client.producer();
+  await producer.send({ topic: 'forgetful', key: '7', value: null });
+  const hasKey = (records: readonly { key: Uint8Array | null }[]) => records.some(({ key }) => textOf(key) === '7');
+  await eventually(async () => {
+    await fill(client, 'forgetful', 1, 'roll', 1000);
+    return !hasKey(await Array.fromAsync(readStored(client, { topic: 'forgetful', partition: 0 })));
+  });
+  assert.equal(hasKey((await backups.read(await backups.create())).committed), false);
 });

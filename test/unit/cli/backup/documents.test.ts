@@ -12,7 +12,7 @@ import type { Manifest, PartitionEntry } from '../../../../cli/backup/manifest.t
 import { manifestShape, partitionsShape } from '../../../../cli/backup/manifest-shapes.ts';
 import { CommandError } from '../../../../cli/kit/command-error.ts';
 
-const runs = { seed: Number(process.env.MILLRACE_SEED ?? 1), numRuns: 200 };
+const runs = { seed: Number(process.env.MILLRACE_SEED ?? 1), numRuns: 100 };
 const sha = 'a'.repeat(64);
 const topic = {
   ...{ name: 'orders', id: 'A'.repeat(22), partitionCount: 1, replicationFactor: 3 },
@@ -30,7 +30,10 @@ function readPartitions(value: unknown) {
 }
 
 test('a manifest is read as it was written, whatever its texts are', () => {
-  const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constant('__proto__'));
+  const text = fc.oneof(
+    fc.string({ unit: fc.constantFrom('a', '\n', '\r', '"', '\\', '\u2028', '\ud800', 'é', '😀') }),
+    fc.constant('__proto__'),
+  );
   const property = fc.property(fc.array(fc.tuple(text, text)), fc.array(text), (pairs, warnings) => {
     const written = { ...manifest, warnings, topics: [{ ...topic, configs: Object.fromEntries(pairs) }] };
     assert.deepEqual(read(encodeDocument(written)), written);

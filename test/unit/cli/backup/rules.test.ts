@@ -57,16 +57,14 @@ const now = {
   smallBytes: 10,
 };
 
-test('a compacted partition is copied anew when it has doubled, is old, or tombstones may have gone', () => {
-  const needs = (sizes: number[], earlierMs: number, change: object) =>
-    needsNewBase({ entry: partitionOf(sizes), takenAtMs: earlierMs }, { ...now, ...change });
+test('a compacted partition is copied anew when it has doubled, or has changed and is old', () => {
+  const needs = (sizes: number[], change: object) => needsNewBase(partitionOf(sizes), { ...now, ...change });
   assert.deepEqual(
-    [needs([100, 100], 0, {}), needs([100, 111], 0, {}), needs([100, 111], 0, { isCompacted: false })],
+    [needs([100, 100], {}), needs([100, 111], {}), needs([100, 111], { isCompacted: false })],
     [false, true, false],
   );
   const late = { takenAtMs: 200 * hourMs };
-  assert.deepEqual([needs([100], 0, late), needs([100], 0, { ...late, endOffset: 10 })], [true, false]);
-  assert.deepEqual([needs([100, 1], 199 * hourMs, late), needs([100], 199 * hourMs, late)], [true, false]);
+  assert.deepEqual([needs([100, 1], late), needs([100], late)], [true, false]);
 });
 
 test('expired, lost and many small segments are not taken over', () => {

@@ -37,7 +37,7 @@ export function whyNotAtOnce(
 }
 
 /** The first segments, as far as they are whole below `endOffset` and follow each other. */
-export function borrowable({ segments, startOffset }: History, endOffset: number): SegmentEntry[] {
+export function borrowable({ segments, startOffset, indexedOffset }: History, endOffset: number): SegmentEntry[] {
   const found: SegmentEntry[] = [];
   for (const segment of segments) {
     if (segment.endOffset < startOffset) continue;
@@ -46,7 +46,8 @@ export function borrowable({ segments, startOffset }: History, endOffset: number
       last === undefined ? segment.startOffset <= startOffset : segment.startOffset === last.endOffset + 1;
     // Brokers tell by the epochs whether a segment belongs to their log.
     const hasEpochs = (segment.leaderEpochs[0]?.epoch ?? -1) >= 0;
-    if (!follows || !hasEpochs || segment.sizeBytes === 0 || segment.endOffset >= endOffset) break;
+    if (!follows || !hasEpochs || segment.sizeBytes === 0 || segment.endOffset >= Math.min(endOffset, indexedOffset))
+      break;
     found.push(segment);
   }
   return found;

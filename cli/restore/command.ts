@@ -27,7 +27,9 @@ interface Flags extends CommonOptions {
 }
 
 /** Partitions that are filled at a time. Each holds some 20 MB. */
-const mostLanes = 4;
+const copyLanes = 4;
+/** If they only wait for their logs to begin. */
+const atOnceLanes = 16;
 
 export async function restore(command: Command, context: Context): Promise<void> {
   const flags = command.optsWithGlobals<Flags>();
@@ -55,6 +57,7 @@ export async function restore(command: Command, context: Context): Promise<void>
       if (plan.obstacle !== null) throw new CommandError(plan.obstacle);
       if (flags.dryRun === true) return report.end(plan, null);
       const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+      const mostLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
       const withLanes = (lanes: readonly Client[]): Promise<void> =>
         lanes.length >= Math.min(mostLanes, partitionCount)
           ? run(lanes, place, plan, report, context)

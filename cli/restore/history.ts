@@ -10,6 +10,11 @@ export interface History {
   readonly certainOffset: number;
   /** By rising end. Where two backups meet, a segment may begin within the one before, or after a gap. */
   readonly segments: readonly SegmentEntry[];
+  /**
+   * Segments below have all earlier leader epochs in their index. A follower that begins behind another one would not
+   * know the first segments as its own, and give them up when it leads.
+   */
+  readonly indexedOffset: number;
   readonly openTransactions: readonly OpenTransaction[];
   readonly leaderEpoch: number;
 }
@@ -18,7 +23,7 @@ export interface History {
 export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
   const { startOffset, endOffset, segments, openTransactions, leaderEpoch } = entry;
   const certainOffset = isCertain ? endOffset : startOffset;
-  return { startOffset, endOffset, certainOffset, segments, openTransactions, leaderEpoch };
+  return { startOffset, endOffset, certainOffset, indexedOffset: endOffset, segments, openTransactions, leaderEpoch };
 }
 
 /**
@@ -37,7 +42,8 @@ export function joined(before: PartitionEntry, after: PartitionEntry, atMs: numb
     return (after.segments[0]?.maxTimestampMs ?? atMs + 1) <= atMs ? later : historyOf(before, true);
   }
   const segments = [...before.segments, ...after.segments.filter(({ endOffset }) => endOffset > lastOffset)];
-  return { ...later, startOffset: before.startOffset, certainOffset: before.endOffset, segments };
+  const indexedOffset = (after.segments[0]?.startOffset ?? 0) > before.startOffset ? before.endOffset : after.endOffset;
+  return { ...later, startOffset: before.startOffset, certainOffset: before.endOffset, indexedOffset, segments };
 }
 
 /** Where each leader epoch of the segments begins. */

@@ -129,6 +129,14 @@ test('between two backups, the earlier one gives what was deleted or compacted l
   assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
 });
 
+test('segments of a later backup are not borrowed if their indexes lack the epochs of the first ones', () => {
+  const [first, second, third] = [segment(0, 9), segment(10, 19, 1), segment(20, 29, 2)];
+  const borrowed = (...later: SegmentEntry[]) =>
+    starts(borrowable(joined(partition(first, second), partition(...later), 5), 30));
+  assert.deepEqual(borrowed(first, second, third), [0, 10, 20]);
+  assert.deepEqual(borrowed(second, third), [0, 10]);
+});
+
 test('only segments that are whole below the cut are borrowed', () => {
   const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
   assert.deepEqual(

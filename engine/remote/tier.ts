@@ -110,7 +110,7 @@ export class Tier {
   }
 
   private async survey(): Promise<void> {
-    const { metadata, topic } = this.parts;
+    const { metadata } = this.parts;
     const surveys = await Promise.all(this.links.map((link) => link.call(services.survey, null)));
     const [{ dynamicConfigs, hasTieredTopics, brokerCount, ledMetadataPartitions }] = surveys;
     this.brokerCount = brokerCount;
@@ -118,14 +118,25 @@ export class Tier {
     this.assign(surveys);
     if (!metadata.isReady) {
       // The topic is made when it is first needed, because all brokers have usually joined by then.
-      const isNeeded = hasTieredTopics || (await topic.partitionCount()) > 0;
-      if (isNeeded) metadata.start(() => this.metadataSettings.shape(this.brokerCount));
+      if (hasTieredTopics || (await this.hasMetadataTopic())) {
+        metadata.start(() => this.metadataSettings.shape(this.brokerCount));
+      }
       return;
     }
     for (const [key, task] of this.tasks) this.work(task.partition, () => this.tasks.get(key)?.round());
     // These ask other nodes, which may take long.
     this.once('sweep', () => this.sweep(ledMetadataPartitions));
     this.once('trim', () => this.workers.trimmer.trim(ledMetadataPartitions));
+  }
+
+  /** No topic is tiered, so a listener that does not serve yet is no problem: the next survey asks again. */
+  private async hasMetadataTopic(): Promise<boolean> {
+    try {
+      return (await this.parts.topic.partitionCount()) > 0;
+    } catch (error) {
+      this.parts.logger.debug({ err: error }, 'the cluster did not tell its topics');
+      return false;
+    }
   }
 
   private configure({ cluster, broker }: services.Survey['dynamicConfigs']): void {

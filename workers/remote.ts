@@ -8,6 +8,7 @@ import { openSegmentStore } from '../engine/buckets/open-segment-store.ts';
 import { systemClock } from '../engine/io/clock.ts';
 import { createLogger } from '../engine/io/logger.ts';
 import { SystemRandom } from '../engine/io/random.ts';
+import { spentBuffers } from '../engine/io/spent-buffers.ts';
 import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
 import { Tier } from '../engine/remote/tier.ts';
 import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
@@ -28,6 +29,7 @@ try {
   const links = Array.from({ length: task.shards }, (_, shard) => openRemoteLink(task.directories, shard));
   const tier = new Tier(parseBrokerConfig(task.properties), links, {
     clock: systemClock,
+    spent: spentBuffers(),
     checksum,
     compression,
     random: new SystemRandom(),

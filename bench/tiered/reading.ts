@@ -3,14 +3,16 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { batchesBetween, untilOnlyTiered } from '../../test/support/clients/tier-calls.ts';
 import { batchOf } from '../load/batches.ts';
+import { fetchFrames } from '../load/frames.ts';
+import { runClient } from '../load/run-client.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
-import { cpuSeconds } from '../process-stats.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
 import { bucketOf, roundCountOf, type Stage, segmentBytes, shape, startStage } from './stage.ts';
 
 const name = 'old';
+const partitionBytes = 1024 * 1024;
 /** Far more than the broker's caches hold. */
 const totalBytes = 1024 * 1024 * 1024;
 
@@ -18,32 +20,45 @@ export async function measureReading(options: Options, progress: Progress): Prom
   await using ends = new AsyncDisposableStack();
   const stage = await startStage(options, ends);
   const { node, wire } = stage;
-  const configs = { 'segment.bytes': String(segmentBytes), 'remote.storage.enable': 'true' };
+  const batch = await batchOf(shape, 0);
+  // The client's requests are made beforehand, so a segment must end where an answer does.
+  const answerBytes = partitionBytes - (partitionBytes % batch.bytes.length);
+  const configs = {
+    'segment.bytes': String(segmentBytes - (segmentBytes % answerBytes)),
+    'remote.storage.enable': 'true',
+  };
   const local = { 'retention.ms': '-1', 'local.retention.bytes': '0' };
   const topic = await createTopic(node.port, name, 1, { ...configs, ...local });
-  const batch = await batchOf(shape, 0);
   const batchCount = Math.floor(totalBytes / batch.bytes.length);
   await fillTopic(node.port, topic, batch, batchCount);
   const endOffset = batchCount * batch.records;
   await untilOnlyTiered(wire, name, 0, endOffset);
   const logs = (await bucketOf(stage, ends).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
+  const frames = await fetchFrames({ topic, connections: 1, partitionBytes, batch, batches: batchCount });
   const rounds: Measured['rounds'][number][] = [];
   for (const count = roundCountOf(options); rounds.length < count; ) {
     progress.round('ours', rounds.length, count);
     const plainRate = await curlRate(stage, logs);
-    const [startMs, cpuBefore] = [performance.now(), cpuSeconds(node.pid)];
-    let [bytes, firstMs] = [0, 0];
-    for await (const { length } of batchesBetween(wire, name, [0, endOffset])) {
-      firstMs ||= performance.now() - startMs;
-      bytes += length;
-    }
-    const rate = bytes / (performance.now() - startMs) / 1e3;
+    const startMs = performance.now();
+    await batchesBetween(wire, name, [((1 + rounds.length) * 1500 * batch.records) % endOffset, endOffset]).next();
+    const firstMs = performance.now() - startMs;
+    const once = { warmUpMs: 0, durationMs: 20_000, maxBytes: batchCount * batch.bytes.length };
+    const round = await runClient(node, frames, {
+      connections: 1,
+      threads: 1,
+      inFlight: 1,
+      acks: 1,
+      gather: 1,
+      ...once,
+    });
+    if (round.errors > 0) throw new Error(`${round.errors} fetches have failed`);
+    const rate = round.bytesReceived / round.seconds / 1e6;
     const figures = {
       'of the plain client %': (100 * rate) / plainRate,
       'consumer MB/s': rate,
       'plain client MB/s': plainRate,
       'first answer ms': firstMs,
-      'broker CPU s/GB': (cpuSeconds(node.pid) - cpuBefore) / (bytes / 1e9),
+      'broker CPU s/GB': round.brokerCpuSeconds / (round.allBytesReceived / 1e9),
     };
     rounds.push({ target: 'ours', figures });
   }

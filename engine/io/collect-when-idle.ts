@@ -7,7 +7,7 @@ const idleShare = 0.05;
 /** After so many looks there has been so much other work that the rest of the start no longer matters. */
 const mostLooks = 60;
 
-type Collect = (options: { type: 'major'; execution: 'sync'; flavor: 'last-resort' }) => void;
+type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
 /**
  * A start leaves a third of a thread's heap as garbage: the young generation has grown, and some modules ran only once.
@@ -22,16 +22,15 @@ export function collectWhenIdle(): void {
     const { utilization } = performance.eventLoopUtilization(now, last);
     last = now;
     looks += 1;
-    if (utilization <= idleShare) collect();
+    if (utilization <= idleShare) collector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
     if (utilization <= idleShare || looks === mostLooks) clearInterval(timer);
   }, lookMs);
   timer.unref();
 }
 
-function collect(): void {
+export function collector(): Collect {
   // The flag holds for the whole process, and stays set: another thread may be about to look for the function that it
   // creates.
   setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as Collect;
-  gc({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  return runInNewContext('gc') as Collect;
 }

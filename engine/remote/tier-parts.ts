@@ -20,6 +20,8 @@ export interface TierEnvironment extends RecordCodecs {
   readonly logger: Logger;
   readonly store: SegmentStore;
   readonly topic: MetadataTopic;
+  /** A buffer of this size has passed the thread and is garbage now. */
+  readonly spent?: (bytes: number) => void;
   /** The first `sizeBytes` of a segment's file. It is opened once, so a later rename does no harm. */
   readonly readSegment: (file: Pick<SealedSegment, 'root' | 'path' | 'sizeBytes'>) => ByteStream;
 }

@@ -9,7 +9,10 @@ import { storedLastOffset } from '../protocol/records/old-batches.ts';
 import { hideWaiting } from './delays/hide-waiting.ts';
 import type { Partition } from './partition.ts';
 
-/** All batches between two offsets, checked and in memory. Compaction may have left none. The bytes never change. */
+/**
+ * All batches between two offsets, checked and in memory. Compaction may have left none. The bytes must be copied at
+ * once, because their memory is used again.
+ */
 export interface TierPage {
   readonly from: number;
   readonly upTo: number;

@@ -12,6 +12,9 @@ export interface AskingLog extends TieredPartition, Lineage {
   readonly localLogStartOffset: number;
 }
 
+/** A read takes this much more than its page, for the batches between an entry of the index and the page. */
+export const searchBytes = 8 * 1024;
+
 export interface PageQuestion {
   readonly log: AskingLog;
   readonly offset: number;
@@ -22,6 +25,8 @@ export interface PageQuestion {
   /** How much the reader is expected to ask for after this page. */
   readonly aheadBytes: number;
   readonly readsCommitted: boolean;
+  /** Shared memory for the page, which belongs to the remote thread until it answers. Otherwise the page is copied. */
+  readonly into: Uint8Array | null;
 }
 
 /** All batches from the offset that was asked for up to `upTo`. Compaction may have left none. */

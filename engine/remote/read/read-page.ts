@@ -29,7 +29,7 @@ export async function readPage(
   const position = await reader.positionFor(segment, offset);
   if (aheadBytes > 0) readAhead(reader, catalogue, log, first, position, maxBytes + aheadBytes);
   const range = { segment, offset, bound: Math.min(question.bound, first.endOffset + 1) };
-  const { bytes, upTo, hasDelayMarks, hasTransactions } = await reader.read(range, position, maxBytes);
+  const { bytes, upTo, hasDelayMarks, hasTransactions } = await reader.read(range, position, maxBytes, question.into);
   const aborted: AbortedTransaction[] = [];
   const needsAborted = question.readsCommitted && hasTransactions;
   const markersFrom = needsAborted ? await collectAborted(reader, catalogue, log, offset, upTo, aborted) : -1;

@@ -1,53 +1,71 @@
-import type { Clock } from '../../base/clock.ts';
 import { StoreError } from '../../base/object-store.ts';
-import type { SegmentStore } from '../../base/segment-store.ts';
 import type { RemoteSegment } from '../segment-metadata.ts';
+import type { TierParts } from '../tier-parts.ts';
 import { BoundedCache, type Cached } from './bounded-cache.ts';
 import type { ReadLimiter } from './read-limiter.ts';
+import { Slab } from './slab.ts';
 
 const mib = 1024 * 1024;
 /** A read ahead ends at multiples of this, as the chunks of Aiven's layout usually do, and is one request for each. */
 const spanBytes = 4 * mib;
 const mostKeptBytes = 64 * mib;
-/** A small span costs a request and an object all the same. */
-const leastChargedBytes = 64 * 1024;
+/** Reads that a consumer waits for do not wait for room in the cache. */
+const spareBytes = 16 * mib;
 
 /** Bytes of a segment that are here, or on their way. */
 interface Span extends Cached {
   readonly startBytes: number;
   readonly endBytes: number;
   readonly bytes: Promise<Uint8Array>;
+  /** Its memory is free when the cache and all readers have let go of it. */
+  holderCount: number;
+  letGo(): void;
 }
 
 /** The logs of tiered segments, through a cache. Readers of the same bytes share one request. */
 export class SegmentBytes {
-  private readonly store: SegmentStore;
+  private readonly host: Pick<TierParts, 'store' | 'clock' | 'spent'>;
   private readonly limiter: ReadLimiter;
   private readonly cache: BoundedCache;
+  private readonly slab = new Slab(mostKeptBytes + spareBytes, ArrayBuffer);
+  /** A copy to shared memory is ten times slower unless both ends are aligned, so the parts are joined here first. */
+  private joined = new Uint8Array(0);
   /** By segment id. The spans of a segment do not overlap. */
   private readonly spans = new Map<string, Set<Span>>();
 
-  constructor(store: SegmentStore, limiter: ReadLimiter, clock: Clock) {
-    this.store = store;
+  constructor(host: SegmentBytes['host'], limiter: ReadLimiter) {
+    const { clock } = host;
+    this.host = host;
     this.limiter = limiter;
     this.cache = new BoundedCache(clock, { mostBytes: () => mostKeptBytes, promisedMs: 5000, keptMs: () => 30_000 });
   }
 
-  /** A copy of the bytes in this range, which ends with the segment at the latest. */
-  async read(segment: RemoteSegment, startBytes: number, lengthBytes: number): Promise<Uint8Array> {
+  /** A copy of the bytes in this range, which ends with the segment at the latest. It lies in `into` if it fits. */
+  async read(segment: RemoteSegment, startBytes: number, lengthBytes: number, into: Uint8Array | null = null) {
     const endBytes = Math.min(startBytes + lengthBytes, segment.sizeBytes);
     const spans: Span[] = [];
     for (let at = startBytes; at < endBytes; at = spans[spans.length - 1].endBytes) {
-      spans.push(this.spanAt(segment, at) ?? this.load(segment, at, this.gapEnd(segment, at, endBytes), 0));
+      const span = this.spanAt(segment, at) ?? this.load(segment, at, this.gapEnd(segment, at, endBytes), 0);
+      span.holderCount += 1;
+      spans.push(span);
     }
-    const parts = await Promise.all(spans.map(({ bytes }) => bytes));
-    const copy = new Uint8Array(Math.max(0, endBytes - startBytes));
-    for (const [index, span] of spans.entries()) {
-      const from = Math.max(startBytes, span.startBytes);
-      copy.set(parts[index].subarray(from - span.startBytes, endBytes - span.startBytes), from - startBytes);
-      if (span.endBytes <= endBytes) this.cache.use(span);
+    try {
+      const parts = await Promise.all(spans.map(({ bytes }) => bytes));
+      const length = Math.max(0, endBytes - startBytes);
+      const fits = into !== null && length <= into.length;
+      if (fits && this.joined.length < length) this.joined = new Uint8Array(into.length);
+      const copy = fits ? this.joined.subarray(0, length) : new Uint8Array(length);
+      for (const [index, span] of spans.entries()) {
+        const from = Math.max(startBytes, span.startBytes);
+        copy.set(parts[index].subarray(from - span.startBytes, endBytes - span.startBytes), from - startBytes);
+        if (span.endBytes <= endBytes) this.cache.use(span);
+      }
+      if (!fits) return copy;
+      into.set(copy);
+      return into.subarray(0, length);
+    } finally {
+      for (const span of spans) span.letGo();
     }
-    return copy;
   }
 
   /** Begins to read this range, in several requests at once, as far as memory and quota allow. False: they do not. */
@@ -57,7 +75,7 @@ export class SegmentBytes {
       let span = this.spanAt(segment, at);
       if (span === undefined) {
         const to = this.gapEnd(segment, at, Math.min(at - (at % spanBytes) + spanBytes, segment.sizeBytes));
-        const reservedBytes = Math.max(to - at, leastChargedBytes);
+        const reservedBytes = Slab.sizeFor(to - at);
         if (this.limiter.isThrottled || !this.cache.reserve(reservedBytes)) return false;
         span = this.load(segment, at, to, reservedBytes);
       }
@@ -85,12 +103,18 @@ export class SegmentBytes {
   private load(segment: RemoteSegment, startBytes: number, endBytes: number, reservedBytes: number): Span {
     const { segmentId } = segment;
     const spans = this.spans.get(segmentId) ?? new Set();
+    const memory = this.slab.take(endBytes - startBytes);
     const span: Span = {
       startBytes,
       endBytes,
-      sizeBytes: Math.max(endBytes - startBytes, leastChargedBytes),
-      bytes: this.fetch(segment, startBytes, endBytes),
+      sizeBytes: Slab.sizeFor(endBytes - startBytes),
+      bytes: this.fetch(segment, startBytes, memory ?? new Uint8Array(endBytes - startBytes)),
+      holderCount: 1,
+      letGo: () => {
+        if (--span.holderCount === 0) this.slab.giveBack(memory);
+      },
       dropped: () => {
+        span.letGo();
         spans.delete(span);
         if (spans.size === 0) this.spans.delete(segmentId);
       },
@@ -110,14 +134,15 @@ export class SegmentBytes {
     return span;
   }
 
-  private async fetch(segment: RemoteSegment, startBytes: number, endBytes: number): Promise<Uint8Array> {
-    const bytes = new Uint8Array(endBytes - startBytes);
+  private async fetch(segment: RemoteSegment, startBytes: number, bytes: Uint8Array): Promise<Uint8Array> {
+    const endBytes = startBytes + bytes.length;
     this.limiter.charge(bytes.length);
     let filled = 0;
-    for await (const piece of this.store.fetch(segment, { startBytes, endBytes })) {
+    for await (const piece of this.host.store.fetch(segment, { startBytes, endBytes })) {
       filled += piece.length;
       if (filled > bytes.length) break;
       bytes.set(piece, filled - piece.length);
+      this.host.spent?.(piece.length);
     }
     if (filled === bytes.length) return bytes;
     throw damaged(segment, `the store gave ${filled} bytes for the ${bytes.length} at position ${startBytes}`);

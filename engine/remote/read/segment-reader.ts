@@ -11,11 +11,10 @@ import {
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
 import type { RemoteSegment } from '../segment-metadata.ts';
+import { searchBytes } from './questions.ts';
 import { damaged, type SegmentBytes } from './segment-bytes.ts';
 import type { SegmentIndexes } from './segment-indexes.ts';
 
-/** How much is read at a time while the first batch is looked for. */
-const searchBytes = 8 * 1024;
 const mostRememberedEnds = 4096;
 
 /** Whole batches of one segment, whose checksums and offsets were checked. */
@@ -55,16 +54,21 @@ export class SegmentReader {
   }
 
   /** At most `maxBytes`, but at least one batch if the range has any. The search begins at `fromBytes`. */
-  async read(range: SegmentRange, fromBytes: number, maxBytes: number): Promise<CheckedBatches> {
+  async read(
+    range: SegmentRange,
+    fromBytes: number,
+    maxBytes: number,
+    into: Uint8Array | null = null,
+  ): Promise<CheckedBatches> {
     const { segment, offset } = range;
     const isIndexed = fromBytes > 0 && this.ends.get(`${segment.segmentId}/${offset}`) !== fromBytes;
     // One request brings the batches that are skipped and most of the others.
-    let window = await this.bytes.read(segment, fromBytes, maxBytes + searchBytes);
+    let window = await this.bytes.read(segment, fromBytes, maxBytes + searchBytes, into);
     let windowAt = fromBytes;
     let position = fromBytes;
     while (position < segment.sizeBytes) {
       if (position + batchHeaderBytes > windowAt + window.length) {
-        window = await this.bytes.read(segment, position, maxBytes + searchBytes);
+        window = await this.bytes.read(segment, position, maxBytes + searchBytes, into);
         windowAt = position;
       }
       const at = position - windowAt;
@@ -77,7 +81,9 @@ export class SegmentReader {
       if (lastOffset >= offset) {
         const length = Math.min(Math.max(maxBytes, sizeBytes), segment.sizeBytes - position);
         const isHere = at + length <= window.length;
-        const bytes = isHere ? window.subarray(at, at + length) : await this.bytes.read(segment, position, length);
+        const bytes = isHere
+          ? window.subarray(at, at + length)
+          : await this.bytes.read(segment, position, length, into);
         return this.check(range, bytes, position);
       }
       // A damaged header must not hide a batch that is asked for.

@@ -35,7 +35,7 @@ const loading: Refusal = { refusal: 'loading' };
 /** What reads need of the remote thread. */
 export type ReadHost = Pick<
   TierParts,
-  'store' | 'clock' | 'settings' | 'health' | 'counts' | 'checksum' | 'compression'
+  'store' | 'clock' | 'settings' | 'health' | 'counts' | 'spent' | 'checksum' | 'compression'
 > & {
   readonly metadata: Pick<TierMetadata, 'isReady' | 'partition' | 'catchUp'>;
 };
@@ -66,7 +66,7 @@ export class TierReads {
         return keptMs < 0 ? Number.POSITIVE_INFINITY : keptMs;
       },
     });
-    this.reader = new SegmentReader(new SegmentBytes(store, this.limiter, clock), indexes, checksum);
+    this.reader = new SegmentReader(new SegmentBytes(host, this.limiter), indexes, checksum);
   }
 
   serve(link: Link): void {

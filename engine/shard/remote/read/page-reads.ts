@@ -3,13 +3,20 @@ import { Fifo } from '../../../base/fifo.ts';
 import { errorCode } from '../../../protocol/errors.ts';
 import type { Link } from '../../../remote/link.ts';
 import { BoundedCache, type Cached } from '../../../remote/read/bounded-cache.ts';
-import { type AskingLog, pageService, type ReadPage, type Refusal } from '../../../remote/read/questions.ts';
+import {
+  type AskingLog,
+  pageService,
+  type ReadPage,
+  type Refusal,
+  searchBytes,
+} from '../../../remote/read/questions.ts';
+import { Slab } from '../../../remote/read/slab.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { TierPage } from '../../../replica/tier.ts';
 
 const mib = 1024 * 1024;
 /** What a shard keeps and reads at a time. Further reads wait for room. */
-const mostKeptBytes = 64 * mib;
+const mostKeptBytes = 48 * mib;
 const pageBytes = { least: mib / 4, most: 8 * mib } as const;
 /** For each partition. Further readers wait until a read ends. */
 const mostReads = 16;
@@ -42,6 +49,8 @@ interface Read {
   failure: { readonly code: number; toldAtMs?: number } | null;
   /** Reports a failure if the read takes too long. */
   deadline: Timer | undefined;
+  /** The memory of the current try. */
+  into: Uint8Array | null;
 }
 
 interface PartitionPages {
@@ -59,6 +68,7 @@ export class PageReads {
   private readonly patienceMs: () => number;
   private readonly cache: BoundedCache;
   private readonly byPartition = new WeakMap<Partition, PartitionPages>();
+  private readonly slab = new Slab(mostKeptBytes, SharedArrayBuffer);
   private readonly queue = new Fifo<Read>();
   private roomTimer: Timer | undefined;
 
@@ -122,7 +132,7 @@ export class PageReads {
     const before = of.pages.values().find(({ upTo }) => upTo === offset);
     const runBytes = before === undefined ? 0 : before.runBytes + before.bytes.length;
     const terms = { partition, of, offset, maxBytes, readsCommitted, runBytes, depth };
-    const read: Read = { ...terms, isWanted: false, failure: null, deadline: undefined };
+    const read: Read = { ...terms, isWanted: false, failure: null, deadline: undefined, into: null };
     of.reads.add(read);
     this.enqueue(read);
     return read;
@@ -141,7 +151,7 @@ export class PageReads {
   }
 
   private sendQueued(): void {
-    while (this.queue.length > 0 && this.cache.reserve(this.queue.first!.maxBytes)) this.send(this.queue.shift()!);
+    while (this.queue.length > 0 && this.cache.reserve(roomFor(this.queue.first!))) this.send(this.queue.shift()!);
     if (this.queue.length === 0) return;
     // Pages that nobody takes lose their protection with time.
     this.roomTimer ??= this.clock.schedule(pauseMs.refused, () => {
@@ -157,7 +167,7 @@ export class PageReads {
       // An answer that comes at once must not wake the watches within the call that began the read.
       if (!hasReturned) this.clock.schedule(0, () => ended(answer));
       else {
-        this.cache.release(maxBytes);
+        this.cache.release(roomFor(read));
         if (!this.isCurrent(read)) this.end(read);
         else if ('refusal' in answer) this.refused(read, answer.refusal);
         else this.addAborted(read, answer);
@@ -167,7 +177,16 @@ export class PageReads {
     if (this.isCurrent(read)) {
       const bound = boundOf(partition, readsCommitted);
       const aheadBytes = Math.min(2 * read.runBytes, mostAheadBytes);
-      const question = { log: askingLog(partition), offset, bound, maxBytes, aheadBytes, readsCommitted };
+      read.into = this.slab.take(roomFor(read));
+      const question = {
+        log: askingLog(partition),
+        offset,
+        bound,
+        maxBytes,
+        aheadBytes,
+        readsCommitted,
+        into: read.into,
+      };
       // The remote thread is starting, or starting again.
       this.link.ask(pageService, question, (_error, answer) => ended(answer ?? { refusal: 'loading' }));
     } else ended({ refusal: 'absent' });
@@ -196,10 +215,16 @@ export class PageReads {
 
   private land(read: Read, { bytes, upTo, hasDelayMarks, aborted }: ReadPage): void {
     const { partition, of, maxBytes, runBytes } = read;
+    // The first batch may have been too large for that memory.
+    const into = bytes.buffer instanceof SharedArrayBuffer ? read.into : null;
+    if (into !== null) read.into = null;
     const page: Page = {
       ...{ from: read.offset, upTo, bytes, hasDelayMarks, aborted: read.readsCommitted ? aborted : null },
-      ...{ maxBytes, runBytes, sizeBytes: bytes.buffer.byteLength + 64 * aborted.length + 1024 },
-      dropped: () => of.pages.delete(page),
+      ...{ maxBytes, runBytes, sizeBytes: (into?.length ?? bytes.buffer.byteLength + 1024) + 64 * aborted.length },
+      dropped: () => {
+        of.pages.delete(page);
+        this.slab.giveBack(into);
+      },
     };
     if (of.pages.size >= mostPages) this.cache.drop(of.pages.values().next().value!);
     of.pages.add(page);
@@ -227,6 +252,7 @@ export class PageReads {
   /** Watches are woken, so a request that still waits shows that it wants the page. */
   private tryAgain(read: Read, afterMs: number, code: number): void {
     read.isWanted = false;
+    this.freeMemory(read);
     this.clock.schedule(afterMs, () => {
       if (code !== 0) read.failure = null;
       if (!read.isWanted) read.partition.watches.tell();
@@ -246,11 +272,21 @@ export class PageReads {
     read.deadline = undefined;
   }
 
+  private freeMemory(read: Read): void {
+    this.slab.giveBack(read.into);
+    read.into = null;
+  }
+
   private end(read: Read): void {
+    this.freeMemory(read);
     this.endDeadline(read);
     read.of.reads.delete(read);
     read.partition.watches.tell();
   }
+}
+
+function roomFor({ maxBytes }: Read): number {
+  return Slab.sizeFor(maxBytes + searchBytes);
 }
 
 function pageWith({ pages }: PartitionPages, offset: number, readsCommitted: boolean): Page | undefined {

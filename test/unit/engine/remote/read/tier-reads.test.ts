@@ -49,11 +49,11 @@ test('a reader that goes on is read ahead, across segments; a single read is not
 test('many partitions get their pages in turn, within the memory of a shard', async () => {
   const stage = new TierStage();
   await stage.addSegment(batches(0, 8, { valueBytes: 1_000_000 }));
-  const partitions = await Promise.all(Array.from({ length: 12 }, () => stage.partition()));
+  const partitions = await Promise.all(Array.from({ length: 8 }, () => stage.partition()));
   const look = () => partitions.map((partition) => stage.reads.page(partition, 0, 8 * mib, false) !== null);
   look();
   await stage.pass(100, 10);
-  assert.deepEqual(look(), [...Array(8).fill(true), ...Array(4).fill(false)]);
+  assert.deepEqual(look(), [...Array(5).fill(true), ...Array(3).fill(false)]);
   for (const partition of partitions) await stage.take(partition, 0, { maxBytes: 8 * mib });
 });
 

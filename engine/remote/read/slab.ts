@@ -1,0 +1,45 @@
+const unitBytes = 64 * 1024;
+
+/**
+ * Memory that reads use again and again. V8 starts a full collection for every few megabytes of new buffers, which costs
+ * more than the reads themselves. The memory is taken when it is first needed.
+ */
+export class Slab {
+  private readonly isTaken: Uint8Array;
+  private readonly kind: new (
+    sizeBytes: number,
+  ) => ArrayBufferLike;
+  private memory: ArrayBufferLike | undefined;
+
+  constructor(sizeBytes: number, kind: Slab['kind']) {
+    this.kind = kind;
+    this.isTaken = new Uint8Array(Math.ceil(sizeBytes / unitBytes));
+  }
+
+  /** What a piece of this length takes. */
+  static sizeFor(lengthBytes: number): number {
+    return Math.ceil(lengthBytes / unitBytes) * unitBytes;
+  }
+
+  /** The first free piece that is long enough, with whatever it held before; null if there is none. */
+  take(lengthBytes: number): Uint8Array | null {
+    const count = Math.ceil(lengthBytes / unitBytes);
+    for (let first = this.isTaken.indexOf(0); first >= 0 && first + count <= this.isTaken.length; ) {
+      const taken = this.isTaken.subarray(first, first + count).lastIndexOf(1);
+      if (taken < 0) {
+        this.isTaken.fill(1, first, first + count);
+        this.memory ??= new this.kind(this.isTaken.length * unitBytes);
+        return new Uint8Array(this.memory, first * unitBytes, lengthBytes);
+      }
+      first = this.isTaken.indexOf(0, first + taken);
+    }
+    return null;
+  }
+
+  /** `piece` is what `take` returned. */
+  giveBack(piece: Uint8Array | null): void {
+    if (piece === null) return;
+    const first = piece.byteOffset / unitBytes;
+    this.isTaken.fill(0, first, first + Math.ceil(piece.length / unitBytes));
+  }
+}

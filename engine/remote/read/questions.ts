@@ -46,7 +46,7 @@ export interface ReadPage {
  * - `throttled`: the fetch quota is used up.
  * - `failed`: the store has failed, or its bytes are damaged.
  */
-export interface Refusal {
+export interface ReadRefusal {
   readonly refusal: 'absent' | 'loading' | 'busy' | 'throttled' | 'failed';
 }
 
@@ -70,14 +70,14 @@ export interface TierBeginning {
   readonly producerSnapshot: Uint8Array;
 }
 
-export const pageService: Service<PageQuestion, ReadPage | Refusal> = { name: 'read.page' };
+export const pageService: Service<PageQuestion, ReadPage | ReadRefusal> = { name: 'read.page' };
 /** Offset -1: no record below the local start has such a time. */
-export const timeService: Service<TimeQuestion, OffsetAndTimestamp | Refusal> = { name: 'read.time' };
-export const beginningService: Service<BeginningQuestion, TierBeginning | Refusal> = { name: 'read.beginning' };
+export const timeService: Service<TimeQuestion, OffsetAndTimestamp | ReadRefusal> = { name: 'read.time' };
+export const beginningService: Service<BeginningQuestion, TierBeginning | ReadRefusal> = { name: 'read.beginning' };
 /** The highest offset in the tier; -1 if it has none. */
-export const highestService: Service<AskingLog, { readonly offset: number } | Refusal> = { name: 'read.highest' };
+export const highestService: Service<AskingLog, { readonly offset: number } | ReadRefusal> = { name: 'read.highest' };
 /** The greatest timestamp of the segment with an offset. The store is not asked. */
 export const ageService: Service<
   { readonly log: AskingLog; readonly offset: number },
-  { readonly timestampMs: number } | Refusal
+  { readonly timestampMs: number } | ReadRefusal
 > = { name: 'read.age' };

@@ -13,7 +13,7 @@ import {
 import type { RemoteSegment } from '../segment-metadata.ts';
 import { searchBytes } from './questions.ts';
 import { damaged, type SegmentBytes } from './segment-bytes.ts';
-import type { SegmentIndexes } from './segment-indexes.ts';
+import type { TieredIndexes } from './tiered-indexes.ts';
 
 const mostRememberedEnds = 4096;
 
@@ -36,12 +36,12 @@ export interface SegmentRange {
 /** Reads batches of tiered segments. No byte of a store is passed on unchecked. */
 export class SegmentReader {
   readonly bytes: SegmentBytes;
-  readonly indexes: SegmentIndexes;
+  readonly indexes: TieredIndexes;
   private readonly checksum: Checksum;
   /** Where recent reads ended, by segment and offset: a reader that goes on there needs no index and no search. */
   private readonly ends = new Map<string, number>();
 
-  constructor(bytes: SegmentBytes, indexes: SegmentIndexes, checksum: Checksum) {
+  constructor(bytes: SegmentBytes, indexes: TieredIndexes, checksum: Checksum) {
     this.bytes = bytes;
     this.indexes = indexes;
     this.checksum = checksum;

@@ -16,7 +16,7 @@ import {
   type PageQuestion,
   pageService,
   type ReadPage,
-  type Refusal,
+  type ReadRefusal,
   type TierBeginning,
   type TimeQuestion,
   timeService,
@@ -24,13 +24,13 @@ import {
 import { ReadLimiter } from './read-limiter.ts';
 import { readPage, segmentWith } from './read-page.ts';
 import { damaged, SegmentBytes } from './segment-bytes.ts';
-import { SegmentIndexes } from './segment-indexes.ts';
 import { SegmentReader } from './segment-reader.ts';
+import { TieredIndexes } from './tiered-indexes.ts';
 
 /** Apache Kafka keeps a gibibyte of indexes on disk. Here they lie in memory, so there is a lower limit, too. */
 const mostIndexBytes = 64 * 1024 * 1024;
 
-const loading: Refusal = { refusal: 'loading' };
+const loading: ReadRefusal = { refusal: 'loading' };
 
 /** What reads need of the remote thread. */
 export type ReadHost = Pick<
@@ -59,7 +59,7 @@ export class TierReads {
         number('remote.log.manager.fetch.quota.window.size.seconds') *
         1000,
     }));
-    const indexes = new SegmentIndexes(store, clock, {
+    const indexes = new TieredIndexes(store, clock, {
       mostBytes: () => Math.min(number('remote.log.index.file.cache.total.size.bytes'), mostIndexBytes),
       keptMs: () => {
         const keptMs = number('remote.log.index.file.cache.ttl.ms');
@@ -83,7 +83,7 @@ export class TierReads {
     });
   }
 
-  private async page(question: PageQuestion): Promise<ReadPage | Refusal> {
+  private async page(question: PageQuestion): Promise<ReadPage | ReadRefusal> {
     const { log, offset } = question;
     const { metadata, counts, health } = this.host;
     if (this.limiter.isThrottled) return { refusal: 'throttled' };
@@ -108,7 +108,7 @@ export class TierReads {
     });
   }
 
-  private time(question: TimeQuestion): Promise<OffsetAndTimestamp | Refusal> {
+  private time(question: TimeQuestion): Promise<OffsetAndTimestamp | ReadRefusal> {
     const { log } = question;
     const { metadata } = this.host;
     return this.limited(log, 'fetchErrors', async () => {
@@ -119,7 +119,7 @@ export class TierReads {
     });
   }
 
-  private beginning(question: BeginningQuestion): Promise<TierBeginning | Refusal> {
+  private beginning(question: BeginningQuestion): Promise<TierBeginning | ReadRefusal> {
     const { metadata, counts, checksum } = this.host;
     counts.add(question.topic, 'auxStateRequests', 1);
     return this.limited(question, 'auxStateErrors', async () => {
@@ -152,8 +152,8 @@ export class TierReads {
   private async limited<T>(
     { topic }: TieredPartition,
     failures: 'fetchErrors' | 'auxStateErrors',
-    read: () => Promise<T | Refusal>,
-  ): Promise<T | Refusal> {
+    read: () => Promise<T | ReadRefusal>,
+  ): Promise<T | ReadRefusal> {
     const { metadata, health, counts } = this.host;
     if (!metadata.isReady) return loading;
     if (this.limiter.isFull) return { refusal: 'busy' };

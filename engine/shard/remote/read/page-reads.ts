@@ -7,7 +7,7 @@ import {
   type AskingLog,
   pageService,
   type ReadPage,
-  type Refusal,
+  type ReadRefusal,
   searchBytes,
 } from '../../../remote/read/questions.ts';
 import { Slab } from '../../../remote/read/slab.ts';
@@ -163,7 +163,7 @@ export class PageReads {
   private send(read: Read): void {
     const { partition, offset, maxBytes, readsCommitted } = read;
     let hasReturned = false;
-    const ended = (answer: ReadPage | Refusal): void => {
+    const ended = (answer: ReadPage | ReadRefusal): void => {
       // An answer that comes at once must not wake the watches within the call that began the read.
       if (!hasReturned) this.clock.schedule(0, () => ended(answer));
       else {
@@ -234,7 +234,7 @@ export class PageReads {
     this.end(read);
   }
 
-  private refused(read: Read, refusal: Refusal['refusal']): void {
+  private refused(read: Read, refusal: ReadRefusal['refusal']): void {
     if (refusal === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
     else if (refusal === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
     else {

@@ -6,11 +6,11 @@ import {
   ageService,
   beginningService,
   highestService,
-  type Refusal,
+  type ReadRefusal,
   timeService,
 } from '../../../remote/read/questions.ts';
 import type { Partition } from '../../../replica/partition.ts';
-import type { Found, ReplicaTier, TierPage } from '../../../replica/tier.ts';
+import type { FoundOffset, ReplicaTier, TierPage } from '../../../replica/tier.ts';
 import { askingLog, PageReads } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
@@ -20,7 +20,7 @@ const pauseMs = 100;
 /** A scrape does not wait long for the age of a segment. */
 const ageWaitMs = 1000;
 
-const whyNoBeginning: Readonly<Record<Refusal['refusal'], string>> = {
+const whyNoBeginning: Readonly<Record<ReadRefusal['refusal'], string>> = {
   absent: '__remote_log_metadata has no segment with the offset before the local start of the leader',
   loading: '__remote_log_metadata is not read yet',
   busy: 'too many reads of the tier wait',
@@ -38,7 +38,7 @@ interface LookUp {
   readonly partition: Partition;
   readonly timestampMs: number;
   isOver: boolean;
-  end(found: Found): void;
+  end(found: FoundOffset): void;
 }
 
 /** The tier as the partitions of one shard read it: through the remote thread. */
@@ -87,9 +87,9 @@ export class ShardReads implements ReplicaTier {
     });
   }
 
-  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: Found) => void): void {
+  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: FoundOffset) => void): void {
     const limitMs = timeoutMs > 0 ? timeoutMs : this.settings().number('remote.list.offsets.request.timeout.ms');
-    const end = this.within<Found>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
+    const end = this.within<FoundOffset>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
       lookUp.isOver = true;
       done(found);
     });
@@ -146,7 +146,7 @@ export class ShardReads implements ReplicaTier {
 
   private ask<Question, Answer extends object>(
     lookUp: LookUp,
-    service: Service<Question, Answer | Refusal>,
+    service: Service<Question, Answer | ReadRefusal>,
     question: Question,
     answered: (answer: Answer) => void,
   ): void {

@@ -21,7 +21,7 @@ interface Known {
 }
 
 /** The indexes of tiered segments, in memory. Each is fetched when it is first needed. */
-export class SegmentIndexes {
+export class TieredIndexes {
   private readonly store: SegmentStore;
   private readonly cache: BoundedCache;
   private readonly known = new Map<string, Known>();

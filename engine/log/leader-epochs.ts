@@ -43,6 +43,14 @@ export class LeaderEpochs {
     this.isDirty = true;
   }
 
+  /** `earlier` ends before the first entry, or within its epoch. */
+  prepend(earlier: readonly EpochStart[]): void {
+    const own = this.#entries;
+    this.#entries = [...earlier];
+    for (const { epoch, startOffset } of own) this.assign(epoch, startOffset);
+    this.isDirty = true;
+  }
+
   /** End of the largest epoch at or below `epoch`, as in OffsetForLeaderEpoch. */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEndOffset {
     if (epoch < 0 || this.#entries.length === 0) return undefinedEpochEnd;

@@ -274,7 +274,13 @@ export class PartitionLog {
     beginEpoch(this.#state, epoch, this.#state.stagedEndOffset);
   }
 
-  /** Undoes that while the epoch has no batch, so that restored batches with older epochs can be staged. */
+  /** Puts the epochs of tiered records before those that were rebuilt from disk. */
+  prependEpochs(earlier: readonly EpochStart[]): void {
+    this.#state.epochs.prepend(earlier);
+    this.#state.epochs.truncateFromStart(this.#state.logStartOffset);
+  }
+
+  /** Undoes `assignEpoch` while the epoch has no batch, so that restored batches with older epochs can be staged. */
   withdrawEpoch(): void {
     this.#state.epochs.truncateFromEnd(this.#state.stagedEndOffset);
   }

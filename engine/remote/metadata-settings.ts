@@ -38,6 +38,7 @@ export function metadataSettings({ values, originals }: BrokerConfig): MetadataS
         'retention.bytes': '-1',
         'retention.ms': String(retentionMs),
         'segment.bytes': String(segmentBytes),
+        'unclean.leader.election.enable': 'false',
       };
       return { partitionCount, replicationFactor, configs };
     },

@@ -4,6 +4,7 @@ import type { Attempt, Copier } from './copier.ts';
 import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
 import type { Link } from './link.ts';
+import { lostEpochs } from './lost-epochs.ts';
 import type { ListedSegment } from './partition-catalogue.ts';
 import type { Remover } from './remover.ts';
 import { segmentState, type TieredPartition } from './segment-metadata.ts';
@@ -63,6 +64,8 @@ export class ReplicaTask {
     const hasGap = firstReadableOffset(metadata.partition(view.term), view) > view.logStartOffset;
     if (hasGap || view.term.leaderEpoch !== this.caughtUpEpoch) await metadata.catchUp(this.partition);
     this.caughtUpEpoch = view.term.leaderEpoch;
+    const epochs = lostEpochs(metadata.partition(view.term), view);
+    if (epochs.length > 0) return this.link.call(services.recallEpochs, { ...view.term, epochs });
     const backlog = await this.tell(view);
     if (backlog === null) return false;
     const logStartOffset = this.logStartFor(view, backlog);
@@ -75,7 +78,12 @@ export class ReplicaTask {
       this.attempt.current = null;
       health.worked('copy', nameOf(this.partition));
     }
-    const doomed = this.doomed(view);
+    let doomed = this.doomed(view);
+    // A broker that is cut off may not have read that a copy was finished.
+    if (doomed.some(({ state }) => state === segmentState.copyStarted)) {
+      await metadata.catchUp(this.partition);
+      doomed = this.doomed(view);
+    }
     this.measure(view, backlog, doomed);
     const hasMoreToDelete = await remover.remove(this.partition, doomed);
     if (doomed.length > 0) this.measure(view, backlog, this.doomed(view));

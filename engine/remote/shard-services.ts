@@ -51,6 +51,9 @@ export const confirm: Service<Term & { readonly segment?: SegmentBounds }, boole
 /** Raises a leader's log start to at least `offset`. True when that is durable. */
 export const raiseLogStart: Service<Term & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
 
+/** Gives a leader's log the epochs before its first one, which it has lost. True if it has taken them. */
+export const recallEpochs: Service<Term & Pick<Lineage, 'epochs'>, boolean> = { name: 'recallEpochs' };
+
 /** `disabled`: this node leads the partition, and its topic is not tiered. */
 export type Fate = 'deleted' | 'disabled' | 'kept';
 

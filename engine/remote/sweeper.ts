@@ -1,8 +1,15 @@
+import type { Uuid } from '../base/brands.ts';
 import type { Link } from './link.ts';
 import type { Remover } from './remover.ts';
 import { partitionKey, type TieredPartition } from './segment-metadata.ts';
 import { fatesOf } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
+
+/** Segments that were seen before the controller's metadata had passed `imageOffset`. */
+interface Sighting {
+  readonly segmentIds: ReadonlySet<Uuid>;
+  readonly imageOffset: number;
+}
 
 /**
  * Deletes the segments of topics that were deleted, or whose tiering was turned off. It works from the catalogue, so it
@@ -16,10 +23,12 @@ export class Sweeper {
   private readonly lastLed = new Set<string>();
   private deletedSinceMs = new Map<string, number>();
   /**
-   * A broker whose metadata is behind does not know a new topic either. So a partition counts as gone only in an image
-   * that is as new as the controller's was after the partition's segments were seen. These are the offsets of those.
+   * A broker whose metadata is behind does not know a new topic either. So a segment counts as unneeded only in an
+   * image that is as new as the controller's was after that segment was seen.
    */
-  private provenAt = new Map<string, number>();
+  private sightings = new Map<string, Sighting>();
+  /** The offset of the image that gave the last fates. */
+  private imageOffset = -1;
 
   constructor(parts: TierParts, remover: Remover) {
     this.parts = parts;
@@ -50,15 +59,32 @@ export class Sweeper {
       const isOverdue = nowMs - this.deletedSinceMs.get(key)! >= graceMs(this.parts);
       return this.lastLed.has(key) || (isOverdue && ledMetadataPartitions.includes(metadata.homeOf(partition)));
     });
-    const earlier = this.provenAt;
-    const keys = own.map(partitionKey);
-    const committed = keys.every((key) => earlier.has(key)) ? -1 : await topic.committedImageOffset();
-    this.provenAt = new Map(keys.map((key) => [key, earlier.get(key) ?? committed]));
-    return own.filter((_, at) => imageOffset >= this.provenAt.get(keys[at])!);
+    const seen = own.map((partition) => {
+      const key = partitionKey(partition);
+      const segmentIds = new Set(metadata.partition(partition)?.segments.map(({ segmentId }) => segmentId));
+      const earlier = this.sightings.get(key);
+      return { key, segmentIds, earlier: earlier && segmentIds.isSubsetOf(earlier.segmentIds) ? earlier : null };
+    });
+    const committed = seen.every(({ earlier }) => earlier !== null) ? -1 : await topic.committedImageOffset();
+    this.sightings = new Map(
+      seen.map(({ key, segmentIds, earlier }) => [key, earlier ?? { segmentIds, imageOffset: committed }]),
+    );
+    this.imageOffset = imageOffset;
+    return own.filter((partition) => this.provenOf(partition) !== undefined);
   }
 
   /** True if there is more to do at once. */
   empty(partition: TieredPartition): Promise<boolean> {
-    return this.remover.remove(partition, [...(this.parts.metadata.partition(partition)?.segments ?? [])]);
+    const proven = this.provenOf(partition);
+    const segments = this.parts.metadata.partition(partition)?.segments ?? [];
+    return this.remover.remove(
+      partition,
+      segments.filter(({ segmentId }) => proven?.has(segmentId)),
+    );
+  }
+
+  private provenOf(partition: TieredPartition): ReadonlySet<Uuid> | undefined {
+    const sighting = this.sightings.get(partitionKey(partition));
+    return sighting !== undefined && this.imageOffset >= sighting.imageOffset ? sighting.segmentIds : undefined;
   }
 }

@@ -75,6 +75,10 @@ function addPartitions(
     const message = `The topic ${topic.name} currently has ${existing} partition(s); ${wanted.count} would not be an increase.`;
     return apiError(errorCode.INVALID_PARTITIONS, message);
   }
+  // The number decides where a partition's events lie, and so which records of the topic may be deleted.
+  if (topic.name === '__remote_log_metadata') {
+    return apiError(errorCode.INVALID_PARTITIONS, `The number of partitions of ${topic.name} cannot change.`);
+  }
   const added = wanted.count - existing;
   if (wanted.assignments !== null && wanted.assignments.length !== added) {
     const message =

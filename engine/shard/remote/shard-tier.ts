@@ -55,6 +55,14 @@ export class ShardTier {
         reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
       });
     });
+    link.serve(services.recallEpochs, ({ epochs, ...term }, reply) => {
+      this.leading(term, (partition) => {
+        partition?.log.prependEpochs(epochs);
+        if (partition !== null)
+          parts.logger.warn({ partition: partition.name }, 'lost epochs were taken from the tier');
+        reply(null, partition !== null);
+      });
+    });
     link.serve(services.raiseLogStart, ({ offset, ...term }, reply) => {
       this.leading(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);

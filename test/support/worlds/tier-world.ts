@@ -188,6 +188,10 @@ export class TierWorld {
       const indexes = { offsetIndex: index, timeIndex: index, transactionIndex: null, producerSnapshot: index };
       return { ...first, ...indexes, root: '', path: String(first.baseOffset), maxTimestampMs: this.clock.wallMs() };
     });
+    link.serveAsync(services.recallEpochs, async ({ epochs }) => {
+      this.epochs = [...epochs, ...this.epochs.filter(({ epoch }) => epoch > epochs.at(-1)!.epoch)];
+      return true;
+    });
     link.serveAsync(services.confirm, async (term) => leads(term));
     link.serveAsync(services.raiseLogStart, async ({ offset, ...term }) => {
       if (leads(term)) this.logStartOffset = Math.max(this.logStartOffset, offset);

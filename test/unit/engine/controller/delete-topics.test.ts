@@ -111,6 +111,13 @@ describe('CreatePartitions', () => {
     assert.equal(fixture.image.committed.partitions(topic?.id ?? '')?.count, 7);
   });
 
+  it('adds none to the list of tiered segments', () => {
+    const fixture = fixtureWith(['__remote_log_metadata']);
+    fixture.run(createPartitions, 3, request([['__remote_log_metadata', 6]]));
+    const topic = fixture.image.committed.topicByName('__remote_log_metadata');
+    assert.equal(fixture.image.committed.partitions(topic?.id ?? '')?.count, 4);
+  });
+
   it('refuses as Kafka does', () => {
     const size = 'Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.';
     const fewer = (count: number) => `The topic a currently has 4 partition(s); ${count} would not be an increase.`;

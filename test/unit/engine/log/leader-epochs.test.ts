@@ -61,3 +61,19 @@ test('the file is read back, and anything else is refused', () => {
     assert.equal(LeaderEpochs.fromFile(encodeText(bad)), null, JSON.stringify(bad));
   }
 });
+
+test('earlier epochs are put before the known ones, and may end within the first of them', () => {
+  for (const first of [2, 3]) {
+    const epochs = new LeaderEpochs();
+    epochs.assign(first, 30);
+    epochs.assign(5, 40);
+    epochs.prepend([
+      { epoch: 0, startOffset: 0 },
+      { epoch: 2, startOffset: 15 },
+    ]);
+    assert.deepEqual(
+      [0, 15, 29, 30, 40].map((offset) => epochs.epochForOffset(offset)),
+      [0, 2, 2, first, 5],
+    );
+  }
+});

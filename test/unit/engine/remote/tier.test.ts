@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Uuid } from '#engine/base/brands.ts';
 import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
@@ -74,6 +75,51 @@ test('a broker whose metadata is behind does not take a topic for deleted', asyn
   Object.assign(world, { controllerOffset: 20, imageOffset: 8 });
   await world.run(2);
   assert.equal(world.segments.length, 0);
+});
+
+test('a broker that is cut off does not sweep what was tiered after tiering was turned on again', async () => {
+  const world = await worldWith(1);
+  const [old] = world.segments;
+  world.bucket.fault = (call) => (call === 'delete' ? 'unreachable' : null);
+  world.fate = 'disabled';
+  await world.run(2);
+  world.controllerOffset = 8;
+  const ofNewLeader = { ...old, segmentId: 'AAAAAAAAAAAAAAAAAAAAAw' as Uuid, startOffset: 10, endOffset: 19 };
+  await world.topic.append(0, finishedEvents(ofNewLeader).map(encodeRemoteEvent));
+  world.bucket.fault = () => null;
+  await world.run(settleRounds);
+  assert.equal(world.segments.at(-1)?.state, segmentState.copyFinished);
+});
+
+test('a leader whose catalogue is behind does not take a finished copy for abandoned', async () => {
+  const world = await worldWith(1);
+  const ofOther = { ...world.segments[0], segmentId: 'AAAAAAAAAAAAAAAAAAAAAw' as Uuid, startOffset: 10, endOffset: 19 };
+  const [started, finished] = finishedEvents(ofOther).map(encodeRemoteEvent);
+  await world.topic.append(0, [started]);
+  await world.run(1);
+  // The reader is not woken.
+  world.topic.partitions[0].values.push(finished);
+  await world.run(settleRounds);
+  assert.equal(world.segments[1]?.state, segmentState.copyFinished);
+});
+
+test('a leader that has lost its file of epochs takes them from the tier, and deletes nothing', async () => {
+  const world = await worldWith(3);
+  world.epochs.push({ epoch: 2, startOffset: 15 });
+  Object.assign(world, { logEndOffset: 10, onDisk: [] });
+  world.seal(20);
+  await world.run(2);
+  const { epochs, ranges } = world;
+  // A follower may have deleted more from disk since the loss.
+  for (const rebuilt of [
+    { epoch: 2, startOffset: 30 },
+    { epoch: 3, startOffset: 30 },
+    { epoch: 2, startOffset: 20 },
+  ]) {
+    world.epochs = [rebuilt];
+    await world.run(2);
+    assert.deepEqual([world.logStartOffset, world.ranges, world.epochs.slice(0, 2)], [0, ranges, epochs]);
+  }
 });
 
 test('retention by time, and a log start inside a segment', async () => {

@@ -1,0 +1,43 @@
+import type { EpochStart } from '../log/epoch-checkpoint.ts';
+import { epochsBetween } from './lineage.ts';
+import type { PartitionCatalogue } from './partition-catalogue.ts';
+import { segmentState } from './segment-metadata.ts';
+import type { LogView } from './shard-services.ts';
+
+/**
+ * The epochs of tiered records that lie before the log's first epoch, if any. A log whose `leader-epoch-checkpoint` is
+ * missing or damaged rebuilds only the epochs on disk, and would take its tiered segments for those of another history.
+ * Where the tier has several histories, the one with the later epoch has replaced the others.
+ */
+export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: LogView): EpochStart[] {
+  const { logStartOffset, localLogStartOffset, epochs } = view;
+  if (catalogue === undefined || epochs.length === 0) return [];
+  const found: EpochStart[] = [];
+  let lastEpoch = epochs[0].epoch;
+  for (let nextOffset = Math.min(epochs[0].startOffset, localLogStartOffset); nextOffset > logStartOffset; ) {
+    const entry = epochBefore(catalogue, nextOffset, lastEpoch);
+    if (entry === undefined) break;
+    if (found.at(-1)?.epoch === entry.epoch) found.pop();
+    nextOffset = Math.max(entry.startOffset, logStartOffset);
+    lastEpoch = entry.epoch;
+    found.push({ epoch: lastEpoch, startOffset: nextOffset });
+  }
+  return found.reverse();
+}
+
+/** The latest epoch up to `lastEpoch` that has the record before `nextOffset`, and how far back the tier has it. */
+function epochBefore({ segments }: PartitionCatalogue, nextOffset: number, lastEpoch: number): EpochStart | undefined {
+  let epoch = -1;
+  let startOffset = nextOffset;
+  // From the last segment back, so that one pass follows an epoch through all of its segments.
+  for (let at = segments.length - 1; at >= 0; at--) {
+    const segment = segments[at];
+    if (segment.state !== segmentState.copyFinished || segment.startOffset >= nextOffset) continue;
+    if (segment.endOffset < startOffset - 1) continue;
+    const last = epochsBetween(segment.epochs, segment.startOffset, Math.min(segment.endOffset + 1, nextOffset)).at(-1);
+    if (last === undefined || last.epoch > lastEpoch) continue;
+    if (last.epoch === epoch) startOffset = Math.min(startOffset, last.startOffset);
+    else if (last.epoch > epoch && segment.endOffset >= nextOffset - 1) ({ epoch, startOffset } = last);
+  }
+  return epoch < 0 ? undefined : { epoch, startOffset };
+}

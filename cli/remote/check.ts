@@ -11,7 +11,7 @@ import { folders } from '../backup/place.ts';
 import { sizeText } from '../balance/explain.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
-import { type CommonOptions, type Context, keyAndValue } from '../millrace/context.ts';
+import { type CommonOptions, type Context, keyAndValue, printable } from '../millrace/context.ts';
 import { type Comparison, compare, repair, type Stray, type TierView } from './compare.ts';
 
 export interface CheckOptions {
@@ -25,7 +25,7 @@ export interface CheckOptions {
 async function viewOf(client: Client): Promise<TierView> {
   // Without the list, every object would look like an orphan.
   if ((await remoteMetadataPartitions(client)) === 0) {
-    throw new CommandError('The topic __remote_log_metadata is not there: tiered storage is off, or access is denied.');
+    throw new CommandError('The topic __remote_log_metadata is not there: no topic is tiered, or access is denied.');
   }
   const catalogue = await readCatalogue(client);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
@@ -58,9 +58,13 @@ export async function check(
   const rules = { quietSinceMs: Date.now() - options.olderThan * 60_000, claimedTopicIds: new Set(options.claim) };
   let store: SegmentStore | undefined;
   try {
-    store = openSegmentStore(properties);
+    store = openSegmentStore(properties, process.env, 'existing');
     if (options.repair) await refuseBackup(store);
     const comparison = await compare(store, () => viewOf(client), rules);
+    for (const id of rules.claimedTopicIds) {
+      if (comparison.strays.some(({ segment }) => segment.topicId === id)) continue;
+      context.streams.stderr.write(`--claim ${printable(id)}: no unlisted object has this topic id\n`);
+    }
     if (options.repair) await repair(store, comparison);
     const address = store.objects.address + store.prefix;
     (options.format === 'json' ? printJson : printText)(address, comparison, options.repair === true, context);

@@ -24,7 +24,10 @@ const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 /** OAEP with SHA3-512 needs 130 bytes beside the 32 of a data key. */
 const leastKeyBits = 1296;
 
-type Backend = (storage: BucketSettings, env: Variables) => ObjectStore;
+/** A broker needs a directory that it can write. A command takes one as it is, and creates nothing. */
+type DirectoryNeed = 'writable' | 'existing';
+
+type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) => ObjectStore;
 
 function absent(instead: string): Backend {
   return (storage) => {
@@ -35,7 +38,7 @@ function absent(instead: string): Backend {
 /** A new kind of store is an ObjectStore and a row here. */
 const backends = new Map<string, Backend>([
   [s3Backend, (storage, env) => new S3Store(new S3Client(s3Options(storage.required('s3.bucket.name'), storage, env)))],
-  [directoryBackend, (storage) => openDirectory(storage, 'root', null)],
+  [directoryBackend, (storage, _, need) => openDirectory(storage, 'root', '', need)],
   [
     `${backendPackage}gcs.GcsStorage`,
     absent(`Use ${s3Backend} with s3.endpoint.url=https://storage.googleapis.com and an HMAC key.`),
@@ -47,32 +50,39 @@ const backends = new Map<string, Backend>([
 ]);
 
 /** `properties` are all of the broker's, as they were written. Sends no request. An error names the key at fault. */
-export function openSegmentStore(properties: ReadonlyMap<string, string>, env: Variables = process.env): SegmentStore {
+export function openSegmentStore(
+  properties: ReadonlyMap<string, string>,
+  env: Variables = process.env,
+  need: DirectoryNeed = 'writable',
+): SegmentStore {
   const broker = new BucketSettings(properties, '');
   const settings = BucketSettings.ofBroker(properties);
   const manager = broker.text(managerKey);
-  if (manager === aivenManager) return openAiven(settings, env);
+  if (manager === aivenManager) return openAiven(settings, env, need);
   if (manager !== localManager) {
     const found = manager === undefined ? 'is not set' : `is ${manager}, and Java classes cannot be loaded`;
     throw broker.error(managerKey, `${found}. Use ${aivenManager} or ${localManager}.`);
   }
   const deletes = settings.flag('delete.enable') ?? true;
-  return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage'), { deletes });
+  return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage', need), { deletes });
 }
 
-function openDirectory(settings: BucketSettings, key: string, made: string | null): ObjectStore {
+function openDirectory(settings: BucketSettings, key: string, made: string, need: DirectoryNeed): ObjectStore {
   const root = settings.required(key);
   try {
-    if (made !== null) mkdirSync(join(root, made), { recursive: true });
+    if (made !== '' && need === 'writable') mkdirSync(join(root, made), { recursive: true });
     if (!statSync(root).isDirectory()) throw new Error(`${root} is a file`);
-    accessSync(root, constants.W_OK);
+    accessSync(join(root, made), need === 'writable' ? constants.W_OK : constants.R_OK);
   } catch (error) {
-    throw settings.error(key, `must be a writable directory: ${(error as Error).message}`);
+    throw settings.error(
+      key,
+      `must be a ${need === 'writable' ? 'writable' : 'readable'} directory: ${(error as Error).message}`,
+    );
   }
   return new DirectoryStore(root);
 }
 
-function openAiven(settings: BucketSettings, env: Variables): SegmentStore {
+function openAiven(settings: BucketSettings, env: Variables, need: DirectoryNeed): SegmentStore {
   if ((settings.text('segment.format')?.toLowerCase() ?? 'kafka') !== 'kafka') {
     throw settings.error('segment.format', 'must be kafka: Millrace writes no Iceberg tables');
   }
@@ -103,7 +113,7 @@ function openAiven(settings: BucketSettings, env: Variables): SegmentStore {
   if (backend === undefined) {
     throw storage.error('backend.class', `is ${name ?? 'not set'}. Use ${s3Backend} or ${directoryBackend}.`);
   }
-  return new AivenLayout(backend(storage, env), options);
+  return new AivenLayout(backend(storage, env, need), options);
 }
 
 function readKeyRing(settings: BucketSettings): KeyRing {

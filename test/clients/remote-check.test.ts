@@ -1,6 +1,6 @@
 // `millrace remote check` beside a node that tiers into MinIO.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
@@ -70,4 +70,11 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   assert.ok(!left.some((key) => key.includes(segment.segmentId)));
   assert.equal(left.filter((key) => key.includes(idOf('other'))).length, 3);
   assert.match(await check('--override rsm.config.storage.s3.bucket.name=absent', 1), /NoSuchBucket/);
+  assert.match(await check('--claim orders', 0), /--claim orders: no unlisted object has this topic id/);
+
+  const mistyped = join(tempDirFor(t), 'mistyped');
+  const manager = 'remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage';
+  const refusal = await check(`--override ${manager} --override rsm.config.dir=${mistyped}`, 1);
+  assert.match(refusal, /rsm.config.dir must be a readable directory: ENOENT/);
+  assert.ok(!existsSync(mistyped));
 });

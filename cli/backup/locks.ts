@@ -19,7 +19,7 @@ export interface LockTimes {
   readonly waitMs: number;
 }
 
-export const defaultLockTimes: LockTimes = { staleMs: 300_000, waitMs: 600_000 };
+const defaultLockTimes: LockTimes = { staleMs: 300_000, waitMs: 600_000 };
 
 export class Lock implements AsyncDisposable {
   private readonly objects: ObjectStore;

@@ -9,7 +9,7 @@ export class ShapeError extends Error {
 /** Returns the value, or throws ShapeError. */
 export type Shape<T> = (value: unknown) => T;
 
-export function where<T>(expected: string, holds: (value: unknown) => boolean): Shape<T> {
+function where<T>(expected: string, holds: (value: unknown) => boolean): Shape<T> {
   return (value) => {
     if (holds(value)) return value as T;
     throw new ShapeError(`must be ${expected}`);

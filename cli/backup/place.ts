@@ -3,7 +3,7 @@
  *
  *     backups/ID      a manifest; it is written last, and makes the backup exist
  *     parts/SHA-256   lists that manifests name
- *     segments/…      records and indexes, in the layout of Aiven's plugin for tiered storage
+ *     segments/saved  records and indexes, in the layout of Aiven's plugin for tiered storage
  *     pins/NAME       backups that restored clusters read
  *     locks/NAME      commands that are at work
  */
@@ -42,7 +42,8 @@ import type { Shape } from './shapes.ts';
 export const folders = {
   backups: 'backups/',
   parts: 'parts/',
-  segments: 'segments/',
+  // Not plain `segments/`: tiered storage may have that prefix, and prune would take its segments for unused ones.
+  segments: 'segments/saved/',
   pins: 'pins/',
   locks: 'locks/',
 } as const;

@@ -5,5 +5,3 @@ import './monitoring/top.ts';
 import './monitoring/telemetry.ts';
 import './monitoring/debug-bundle.ts';
 import './monitoring/alerts.ts';
-import './monitoring/backup-alert.ts';
-import './monitoring/tier-alert.ts';

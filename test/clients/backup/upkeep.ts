@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
 import { pinBackup } from '../../../cli/backup/locks.ts';
-import { BackupPlace } from '../../../cli/backup/place.ts';
+import { BackupPlace, folders } from '../../../cli/backup/place.ts';
 import { prune } from '../../../cli/backup/prune.ts';
 import { Verifier } from '../../../cli/backup/verify.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
@@ -107,7 +107,7 @@ test('after kill -9 there is no backup, and prune clears what it left', async (t
   await once(child, 'close');
   assert.equal(await millrace(`backup list --from ${place}`), 'nothing to show\n');
   assert.match(await millrace(`backup verify --from ${place}`, 1), /has no backup/);
-  writeFileSync(join(place, 'segments/unfinished.0123456789abcdef.partial'), '');
+  writeFileSync(join(place, 'segments/saved/unfinished.0123456789abcdef.partial'), '');
   for (const name of filesIn(place)) utimesSync(join(place, name), 0, 0);
   mkdirSync(join(place, 'parts'));
   writeFileSync(join(place, 'parts/notes.txt'), 'not ours');
@@ -180,4 +180,12 @@ test('--every goes on after failures, serves metrics, and ends at SIGTERM', asyn
     filesIn(place).filter((name) => name.startsWith('locks')),
     [],
   );
+});
+
+test('prune leaves alone the segments of tiered storage in the same bucket', async () => {
+  const { bucket, place } = new Backups(client, null);
+  const name = `orders-${'A'.repeat(22)}/0/${'0'.repeat(20)}-${'A'.repeat(22)}.log`;
+  for (const prefix of ['', 'segments/', folders.segments]) await bucket.put(prefix + name, Uint8Array.of(1));
+  await prune(place, noRules);
+  assert.deepEqual([...bucket.contents.keys()], [name, `segments/${name}`]);
 });

@@ -85,7 +85,7 @@ async function checkEachLeader(topic: string): Promise<void> {
 
 test('a restore goes on after a kill of the leader, between two runs and within one', async () => {
   const line = `backup restore --from ${place} --topics source --as copied --copy`;
-  const file = globSync(join(place, 'segments/source-*/0/*.log')).sort()[4]!;
+  const file = globSync(join(place, 'segments/saved/source-*/0/*.log')).sort()[4]!;
   renameSync(file, `${file}.away`);
   await millrace.run(line, 1);
   renameSync(`${file}.away`, file);

@@ -1,0 +1,3 @@
+/** Alerts that are tried without a cluster. */
+import './monitoring/backup-alert.ts';
+import './monitoring/tier-alert.ts';

@@ -1,6 +1,7 @@
 /** One consumer reads a partition that lies only in the bucket; curl reads the same objects, one after the other. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { NodeClient } from '../../test/support/clients/calls.ts';
 import { batchesBetween, untilOnlyTiered } from '../../test/support/clients/tier-calls.ts';
 import { batchOf } from '../load/batches.ts';
 import { fetchFrames } from '../load/frames.ts';
@@ -27,11 +28,12 @@ export async function measureReading(options: Options, progress: Progress): Prom
     'segment.bytes': String(segmentBytes - (segmentBytes % answerBytes)),
     'remote.storage.enable': 'true',
   };
-  const local = { 'retention.ms': '-1', 'local.retention.bytes': '0' };
-  const topic = await createTopic(node.port, name, 1, { ...configs, ...local });
+  const topic = await createTopic(node.port, name, 1, { ...configs, 'retention.ms': '-1' });
   const batchCount = Math.floor(totalBytes / batch.bytes.length);
   await fillTopic(node.port, topic, batch, batchCount);
   const endOffset = batchCount * batch.records;
+  // This also seals the active segment, so it is set when the topic is full.
+  await new NodeClient(wire).configure(name, { 'local.retention.bytes': '0' });
   await untilOnlyTiered(wire, name, 0, endOffset);
   const logs = (await bucketOf(stage, ends).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
   const frames = await fetchFrames({ topic, connections: 1, partitionBytes, batch, batches: batchCount });

@@ -34,7 +34,14 @@ export async function findMutation(mutation: Mutation): Promise<Found> {
 }
 
 /** The flags that choose the seeds. */
-export function kindOf({ withTransactions, withGroups, withData, withDelays, withShares, withTier }: Mutation): string[] {
+export function kindOf({
+  withTransactions,
+  withGroups,
+  withData,
+  withDelays,
+  withShares,
+  withTier,
+}: Mutation): string[] {
   if (withTier === true) return withTransactions === true ? ['--tiered', '--transactions'] : ['--tiered'];
   if (withShares === true) return ['--shares'];
   if (withDelays === true) return ['--delays'];

@@ -8,7 +8,7 @@ import { DamagedBackup } from './documents.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
 import { bytesText, counted, withPlace } from './open-place.ts';
-import type { BackupPlace } from './place.ts';
+import { type BackupPlace, folders } from './place.ts';
 import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
 
@@ -108,10 +108,17 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
   });
 }
 
+/** A mistyped place would be created by the lock, and a daily prune of it would seem to work. */
+async function refuseUnused({ objects }: BackupPlace): Promise<void> {
+  for (const folder of Object.values(folders)) if ((await objects.list(folder, null)).objects.length > 0) return;
+  throw new CommandError(`${objects.address} has no backup`);
+}
+
 export function prune(flags: PlaceFlags, context: Context): Promise<void> {
   const { keepLast, keepDaily, keepWithin: keepWithinMs, remove = [], unpin = [] } = flags;
   const isDryRun = flags.dryRun === true;
   return withPlace(flags.from, flags.config, async (place) => {
+    await refuseUnused(place);
     using signals = new CommandSignals();
     const options = { keepLast, keepDaily, keepWithinMs, remove, unpin, isDryRun, signal: signals.signal };
     const pruned = await prunePlace(place, { ...options, note: (text) => note(context, text) }).catch((error) => {

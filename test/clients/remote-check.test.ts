@@ -22,7 +22,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   t.after(() => server.stop());
   const properties = {
     ...server.brokerProperties(await server.newBucket()),
-    'rsm.config.key.prefix': 'segments/',
+    'rsm.config.key.prefix': 'segments/saved/',
     'remote.log.storage.system.enable': 'true',
     'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
     'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
@@ -50,7 +50,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   assert.match(await check(''), /: 1 segments.*\nNothing is missing, and there are no orphans/);
 
   await store.objects.delete(store.keysOf(segment)[1]);
-  assert.match(await check('--repair', 1), /missing: orders-0, offsets 0 to 0: segments\/orders-.*\.indexes\n/);
+  assert.match(await check('--repair', 1), /missing: orders-0, offsets 0 to 0: segments\/saved\/orders-.*\.indexes\n/);
 
   const other = sampleSegment('other', 10, { topic: 'orders', partition: 0, topicId: segment.topicId });
   await store.copy(other.segment, other.content);

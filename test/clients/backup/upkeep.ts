@@ -115,6 +115,12 @@ test('after kill -9 there is no backup, and prune clears what it left', async (t
   assert.deepEqual(filesIn(place), ['parts/notes.txt']);
 });
 
+test('prune refuses a mistyped place, and does not create it', async (t) => {
+  const place = join(tempDirFor(t), 'mistyped');
+  assert.match(await millrace(`backup prune --from ${place} --keep-last 1`, 1), /has no backup/);
+  assert.ok(!existsSync(place));
+});
+
 test('create, list, verify and prune, with a pin', async (t) => {
   const place = tempDirFor(t);
   const create = async (more = '') =>

@@ -14,7 +14,7 @@ function noFigures(): TierFigures {
 }
 
 /** The counters of tiered storage, by topic. */
-export class Counts {
+export class TierCounts {
   copyThrottledMs = 0;
   private readonly total = noFigures();
   private readonly byTopic = new Map<string, TierFigures>();

@@ -18,7 +18,7 @@ interface Failure {
 }
 
 /** What fails at present, and why. It writes the log for that, a line a minute at most. */
-export class Health {
+export class TierHealth {
   private readonly clock: Clock;
   private readonly logger: Logger;
   private readonly failures = new Map<TierWork, Map<string, Failure>>();

@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Catalogue } from './catalogue.ts';
-import type { Health } from './health.ts';
+import type { TierHealth } from './health.ts';
 import {
   decodeRemoteEvent,
   encodeRemoteEvent,
@@ -22,7 +22,7 @@ export interface TierMetadataOptions {
   readonly topic: MetadataTopic;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly health: Health;
+  readonly health: TierHealth;
   /** How long a write waits until it is read back. */
   readonly waitMs: number;
   /** The first pause after a failure. */

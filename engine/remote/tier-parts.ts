@@ -7,8 +7,8 @@ import type { SegmentStore } from '../base/segment-store.ts';
 import type { RecordCodecs } from '../log/offset-lookup.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
-import type { Counts } from './counts.ts';
-import type { Health } from './health.ts';
+import type { TierCounts } from './counts.ts';
+import type { TierHealth } from './health.ts';
 import type { MetadataTopic } from './metadata-topic.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 import type { TierMetadata } from './tier-metadata.ts';
@@ -30,8 +30,8 @@ export interface TierEnvironment extends RecordCodecs {
 export interface TierParts extends TierEnvironment {
   readonly nodeId: NodeId;
   readonly metadata: TierMetadata;
-  readonly health: Health;
-  readonly counts: Counts;
+  readonly health: TierHealth;
+  readonly counts: TierCounts;
   /** The broker's values as they are now. */
   readonly settings: () => ConfigValues;
 }

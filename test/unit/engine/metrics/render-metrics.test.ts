@@ -8,7 +8,7 @@ import type { GroupLag } from '#engine/metrics/lag.ts';
 import type { MetricsSource } from '#engine/metrics/metrics-source.ts';
 import { renderMetrics } from '#engine/metrics/render-metrics.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
-import { Counts } from '#engine/remote/counts.ts';
+import { TierCounts } from '#engine/remote/counts.ts';
 import { Scrape } from '../../../support/nodes/read-metrics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { type MetricsFixture, metricsSource } from '../../../support/worlds/metrics-source.ts';
@@ -89,7 +89,7 @@ test('every metric of the catalogue is written, and nothing twice, in both forma
     lag: () => ({ groups: [groupLag('a', false, [1, 1]), groupLag('b', true, [1, 1])], leftOut: 0 }),
     clients: new ClientMetrics(1, () => null),
     exports: { sent: 1, failed: 0 },
-    tier: () => ({ ...new Counts().report([{ topic: 'a', gauges: null }]), problems: [] }),
+    tier: () => ({ ...new TierCounts().report([{ topic: 'a', gauges: null }]), problems: [] }),
   };
   for (const format of ['text', 'openmetrics'] as const) {
     const { types } = render(source, format);

@@ -9,8 +9,8 @@ import { type AbortedTransaction, TransactionIndex } from '#engine/log/transacti
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { Catalogue } from '#engine/remote/catalogue.ts';
-import { Counts } from '#engine/remote/counts.ts';
-import { Health } from '#engine/remote/health.ts';
+import { TierCounts } from '#engine/remote/counts.ts';
+import { TierHealth } from '#engine/remote/health.ts';
 import { TierReads } from '#engine/remote/read/serve-reads.ts';
 import { type RemoteSegment, segmentState } from '#engine/remote/segment-metadata.ts';
 import type { Partition } from '#engine/replica/partition.ts';
@@ -40,7 +40,7 @@ export interface SegmentChoices {
 export class TierStage {
   readonly clock = new SteppedClock();
   readonly bucket = new MemoryBucket();
-  readonly health = new Health(this.clock, new MemoryLogger());
+  readonly health = new TierHealth(this.clock, new MemoryLogger());
   readonly reads: ShardReads;
   private readonly store = new AivenLayout(this.bucket);
   private readonly catalogue = new Catalogue();
@@ -52,7 +52,7 @@ export class TierStage {
     const metadata = { isReady: true, partition: () => catalogue.of(identity), catchUp: async () => {} };
     const { ofShard, ofTier } = linkedPair(clock);
     const settings = () => values;
-    new TierReads({ store, clock, settings, health, counts: new Counts(), checksum, compression, metadata }).serve(
+    new TierReads({ store, clock, settings, health, counts: new TierCounts(), checksum, compression, metadata }).serve(
       ofTier,
     );
     this.reads = new ShardReads(ofShard, clock, settings);

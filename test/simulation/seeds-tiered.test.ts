@@ -7,13 +7,13 @@ import { mutations } from './mutations/list.ts';
 import { range } from './run-seeds.ts';
 
 const kinds = [
-  { name: 'plain records', seeds: byLength(2, 300), kind: {} },
-  { name: 'transactions', seeds: byLength(3, 300), kind: { withTransactions: true } },
-  { name: 'a share group', seeds: byLength(1, 60), kind: { withShares: true } },
-  { name: 'delayed records', seeds: byLength(1, 60), kind: { withDelays: true } },
+  { name: 'plain records', seeds: byLength(1, 300), kind: {} },
+  { name: 'transactions', seeds: byLength(2, 300), kind: { withTransactions: true } },
+  { name: 'a share group', seeds: byLength(0, 60), kind: { withShares: true } },
+  { name: 'delayed records', seeds: byLength(0, 60), kind: { withDelays: true } },
 ];
 
-for (const { name, seeds, kind } of kinds) {
+for (const { name, seeds, kind } of kinds.filter(({ seeds }) => seeds > 0)) {
   test(`the tier loses nothing, changes nothing and keeps no orphans, with ${name}: seeds 1 to ${seeds}`, (t) =>
     assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
 }

@@ -1,13 +1,13 @@
 import { lookupTimestamp } from '../log/offset-lookup.ts';
 import type { Partition } from './partition.ts';
-import { type FoundOffset, missingTier } from './tier.ts';
+import { missingTier, type OffsetOrError } from './tier.ts';
 
 /** Looks up a time or a special place of ListOffsets, on disk and in the tier. `timeoutMs` 0: the broker's limit. */
 export function findOffset(
   partition: Partition,
   timestampMs: number,
   timeoutMs: number,
-  done: (found: FoundOffset) => void,
+  done: (found: OffsetOrError) => void,
 ): void {
   const { log, host } = partition;
   const isOfRecord = timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;

@@ -34,7 +34,7 @@ export interface ReplicaTier {
   /** The log was cut, so other records may get these offsets. */
   forget(partition: Partition): void;
   /** ListOffsets for a time, the greatest time, or the end of the tier. `timeoutMs` 0: the broker's limit. */
-  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: FoundOffset) => void): void;
+  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void;
   /** The greatest timestamp of the segment with this offset; -1 if it is not known. */
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void;
   /** How a log begins after the segment in which `offset` has this epoch. A text says why that is not known. */
@@ -48,7 +48,7 @@ export interface ReplicaTier {
   readonly skipsTieredRecords: boolean;
 }
 
-export type FoundOffset = OffsetAndTimestamp | number;
+export type OffsetOrError = OffsetAndTimestamp | number;
 
 /** As `ReplicaTier.page`, on any node. */
 export function tierPage(

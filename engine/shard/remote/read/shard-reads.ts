@@ -10,7 +10,7 @@ import {
   timeService,
 } from '../../../remote/read/questions.ts';
 import type { Partition } from '../../../replica/partition.ts';
-import type { FoundOffset, ReplicaTier, TierPage } from '../../../replica/tier.ts';
+import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
 import { askingLog, PageReads } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
@@ -38,7 +38,7 @@ interface LookUp {
   readonly partition: Partition;
   readonly timestampMs: number;
   isOver: boolean;
-  end(found: FoundOffset): void;
+  end(found: OffsetOrError): void;
 }
 
 /** The tier as the partitions of one shard read it: through the remote thread. */
@@ -87,9 +87,9 @@ export class ShardReads implements ReplicaTier {
     });
   }
 
-  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: FoundOffset) => void): void {
+  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void {
     const limitMs = timeoutMs > 0 ? timeoutMs : this.settings().number('remote.list.offsets.request.timeout.ms');
-    const end = this.within<FoundOffset>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
+    const end = this.within<OffsetOrError>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
       lookUp.isOver = true;
       done(found);
     });

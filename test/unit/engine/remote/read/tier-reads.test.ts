@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type FoundOffset, partOf } from '#engine/replica/tier.ts';
+import { type OffsetOrError, partOf } from '#engine/replica/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { TierStage } from './tier-stage.ts';
 
@@ -120,7 +120,7 @@ test('reads beyond the limits of the node wait, and a look-up ends at its time l
   const before = stage.bucket.counts.get;
   for (const offset of [0, 1, 2]) assert.equal(await stage.fetch(partition, offset), null);
   assert.equal(stage.bucket.counts.get, before + 1);
-  const answers: FoundOffset[] = [];
+  const answers: OffsetOrError[] = [];
   stage.reads.lookUp(partition, 0, 300, (found) => answers.push(found));
   await stage.pass(400, 50);
   resolve(null);

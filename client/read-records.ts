@@ -153,15 +153,21 @@ class AbortedFilter {
   }
 
   isAborted(bytes: Uint8Array, at: number): boolean {
+    this.reach(bytes, at);
+    return batchIsTransactional(bytes, at) && this.aborting.has(batchProducerId(bytes, at));
+  }
+
+  private reach(bytes: Uint8Array, at: number): void {
     const lastOffset = BigInt(batchNextOffset(bytes, at) - 1);
     while (this.toCome.length > 0 && this.toCome[0]!.firstOffset <= lastOffset) {
       this.aborting.add(this.toCome.shift()!.producerId);
     }
-    return batchIsTransactional(bytes, at) && this.aborting.has(batchProducerId(bytes, at));
   }
 
   /** An abort marker ends the transaction: what the producer writes next belongs to another one. */
   passMarker(bytes: Uint8Array, at: number, marker: RecordCursor): void {
+    // A fetch may begin at the marker, after all records of its transaction.
+    this.reach(bytes, at);
     if (!marker.next()) return;
     const type = readControlRecordType(marker.bytes, marker.keyAt, marker.keyLength);
     if (type === controlRecordType.abort) this.aborting.delete(batchProducerId(bytes, at));

@@ -112,7 +112,9 @@ function missingNames(request: MetadataRequest, context: Request, services: Brok
       context.access.allows('Describe', 'Topic', name, 'never') &&
       services.topics.findByNameString(name) < 0 &&
       topicNameProblem(name) === null &&
-      !internalTopics.has(name),
+      !internalTopics.has(name) &&
+      // With the default retention it would forget tiered segments after a week.
+      name !== '__remote_log_metadata',
   );
 }
 

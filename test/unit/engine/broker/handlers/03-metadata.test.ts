@@ -119,6 +119,7 @@ test('missing topics are made when client and broker allow it', async () => {
     ['__consumer_offsets', errorCode.UNKNOWN_TOPIC_OR_PARTITION],
   ]);
   await metadata(broker, 12, named('other'));
+  await metadata(broker, 12, named('__remote_log_metadata'), { allowAutoTopicCreation: true });
   await metadata(broker, 12, [{ name: null, topicId: unknownId }], { allowAutoTopicCreation: true });
   assert.equal(broker.created.length, 2);
   const strict = new FakeBroker({ properties: { 'auto.create.topics.enable': 'false' } });

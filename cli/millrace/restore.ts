@@ -20,6 +20,7 @@ export function addRestore(backup: Command, context: Context): void {
     .option('--at <time>', 'the state at this time, such as 2026-12-24T10:15 (local) or 2026-12-24T09:15Z')
     .option('--topics <a,b>', "only these topics and their groups' offsets, also if they were deleted", parseNames)
     .option('--as <name>', 'restore one topic under this name', parseName)
+    .option('--cluster <id>', 'use only the backups of this cluster, if the place has those of several')
     .option('--dry-run', 'only show the plan')
     .option('--copy', 'copy the records, even if the cluster could serve them from the backup')
     .option('--skip-existing', 'leave out topics that the cluster has')

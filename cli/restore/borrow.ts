@@ -5,6 +5,7 @@ import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { fetchStored } from '../../client/read-stored.ts';
 import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
+import { StoreError } from '../../engine/base/object-store.ts';
 import { borrowedMetadata } from '../../engine/buckets/custom-metadata.ts';
 import { SystemRandom } from '../../engine/io/random.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -14,6 +15,7 @@ import { type RemoteSegment, segmentState } from '../../engine/remote/segment-me
 import { pinBackup } from '../backup/locks.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
 import { type BackupPlace, folders } from '../backup/place.ts';
+import { CommandError } from '../kit/command-error.ts';
 import type { History } from './history.ts';
 import { pause } from './leader.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
@@ -66,9 +68,14 @@ export async function pin(place: BackupPlace, { topics, target: { clusterId } }:
     const same = present.find(([, each]) => {
       return each.backupId === backupId && each.clusterId === clusterId && `${each.topics}` === `${wanted.topics}`;
     });
-    names.push(same?.[0] ?? (await pinBackup(place, wanted)));
+    names.push(same?.[0] ?? (await pinBackup(place, wanted).catch(explainReadOnly)));
   }
   return names;
+}
+
+function explainReadOnly(error: unknown): never {
+  if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'full')) throw error;
+  throw new CommandError(`A restore at once must write a pin to the backup, and --copy need not: ${error.message}`);
 }
 
 /** Enters the borrowed segments that `__remote_log_metadata` lacks. `ids`: those of the new topics. */

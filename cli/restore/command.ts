@@ -9,6 +9,7 @@ import { CommandError } from '../kit/command-error.ts';
 import type { CommonOptions, Context } from '../millrace/context.ts';
 import { Progress } from '../millrace/progress.ts';
 import { carryOut } from './carry-out.ts';
+import { mixedClusters } from './clusters.ts';
 import { makePlan, type RestoreOptions, type RestorePlan } from './plan.ts';
 import { RestoreReport } from './report.ts';
 import { readTime } from './time.ts';
@@ -16,6 +17,7 @@ import { readTime } from './time.ts';
 interface Flags extends CommonOptions {
   readonly from: string;
   readonly config?: string;
+  readonly cluster?: string;
   readonly at?: string;
   readonly topics?: readonly string[];
   readonly as?: string;
@@ -41,6 +43,7 @@ export async function restore(command: Command, context: Context): Promise<void>
   const options: RestoreOptions = {
     topics: flags.topics ?? null,
     as: flags.as ?? null,
+    clusterId: flags.cluster ?? null,
     atMs: at?.timeMs ?? null,
     copy: flags.copy === true,
     skipExisting: flags.skipExisting === true,
@@ -49,7 +52,10 @@ export async function restore(command: Command, context: Context): Promise<void>
   };
   await withPlace(flags.from, flags.config, async (place) => {
     // A lock would create a directory whose name was mistyped.
-    if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
+    const ids = await place.backupIds();
+    if (ids.length === 0) throw new CommandError(`${place.objects.address} has no backup`);
+    const warning = options.clusterId === null ? await mixedClusters(place, ids) : null;
+    if (warning !== null) report.say(warning);
     await using _lock = flags.dryRun === true ? null : await lockOf(place, report);
     await context.withClient(command, async (client) => {
       const plan = await makePlan(client, place, options);

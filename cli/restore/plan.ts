@@ -10,6 +10,7 @@ import { CommandError } from '../kit/command-error.ts';
 import { noAccess, type PlannedAccess, planAccess } from './access.ts';
 import { borrowable, whyNotAtOnce } from './borrow.ts';
 import { type Backups, type ChosenTopic, choose } from './choose.ts';
+import { backupIdsOf } from './clusters.ts';
 import { type Contents, fitted, threats } from './configs.ts';
 import { type Cutter, cutAll, type PartitionCut } from './cut.ts';
 import { activeGroups, addOffsets, groupIn, type PlannedGroup } from './groups.ts';
@@ -24,6 +25,8 @@ export interface RestoreOptions {
   /** Null: the whole cluster. */
   readonly topics: readonly string[] | null;
   readonly as: string | null;
+  /** The cluster whose backups count; null for any. */
+  readonly clusterId: string | null;
   readonly atMs: number | null;
   readonly copy: boolean;
   readonly skipExisting: boolean;
@@ -72,6 +75,7 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
   const ids = await idsToUse(place, target, options);
   const choice = await choose(backupsOf(place, ids), options.topics, options.atMs);
   const notes: string[] = [];
+  if (choice.topics.length === 0 && ids.length > 1) notes.push('The backup has no topics; --at chooses an earlier one');
   const chosen = withoutExisting(choice.topics, target, options, notes);
   const sources = await sourcesOf(place, chosen, options.atMs);
   const cuts = await cutsOf([...sources.values()].flat(), options.atMs);
@@ -106,7 +110,7 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
 
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
 async function idsToUse(place: BackupPlace, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
-  const ids = await place.backupIds();
+  const ids = await backupIdsOf(place, options.clusterId);
   const names = options.as === null ? (options.topics ?? [...topics.keys()]) : [options.as];
   const marks = names.flatMap((name) => readMark(topics.get(name) ?? '') ?? []);
   const begun = marks.find(({ backupId, atMs }) => atMs === options.atMs && ids.includes(backupId));

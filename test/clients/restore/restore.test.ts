@@ -341,3 +341,12 @@ test('a cluster with tiered storage serves the records from the backup, and copi
     }
   }
 });
+
+test('--cluster passes over the newer backups of another cluster, and without it a warning names both', async () => {
+  const oldest = JSON.parse(await millrace(`backup list --from ${place} --format json`))[0];
+  const { id } = JSON.parse(await backUp('--topics state --format json'));
+  const plan = (more: string, status = 0) => restore(`--topics state --as other --dry-run ${more}`, status);
+  assert.match(await plan(''), new RegExp(`^Warning: .* clusters ${oldest.cluster}, .*${id}`, 's'));
+  assert.doesNotMatch(await plan(`--cluster=${oldest.cluster}`), new RegExp(`Warning|${id}`));
+  assert.match(await plan('--cluster absent', 1), /No backup is of cluster absent/);
+});

@@ -16,7 +16,7 @@ import type { PartitionCatalogue } from './partition-catalogue.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
 /** The catalogue is not loaded, or is behind. Trying again later helps. */
-export class TierNotReady extends Error {}
+class TierNotReady extends Error {}
 
 export interface TierMetadataOptions {
   readonly topic: MetadataTopic;

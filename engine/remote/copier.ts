@@ -64,7 +64,13 @@ export class Copier {
     const { metadata, counts, clock, logger } = this.parts;
     const started = await this.announce(view, sealed, attempt);
     counts.add(started.topic, 'copyRequests');
-    const finished = await Watchdog.watch(clock, (watchdog) => this.write(link, view, sealed, started, watchdog));
+    const writing = Watchdog.watch(clock, (watchdog) => this.write(link, view, sealed, started, watchdog));
+    const finished = await writing.catch(async (error: unknown) => {
+      // A newer leader has deleted the segment, and nobody else knows of objects that arrived after that.
+      const state = this.stateOf(started);
+      if (state === undefined || state === segmentState.deleteStarted) await this.abandon(started, attempt);
+      throw error;
+    });
     // A follower may have cut the file while it was read.
     if (await link.call(services.confirm, view.term)) await metadata.publish(started, [changeEvent(finished)]);
     else await this.abandon(finished, attempt);

@@ -7,7 +7,7 @@ import { mutations } from './mutations/list.ts';
 import { range } from './run-seeds.ts';
 
 const kinds = [
-  { name: 'plain records', seeds: byLength(1, 300), kind: {} },
+  { name: 'plain records', seeds: byLength(0, 300), kind: {} },
   { name: 'transactions', seeds: byLength(2, 300), kind: { withTransactions: true } },
   { name: 'a share group', seeds: byLength(0, 60), kind: { withShares: true } },
   { name: 'delayed records', seeds: byLength(0, 60), kind: { withDelays: true } },
@@ -17,6 +17,9 @@ for (const { name, seeds, kind } of kinds.filter(({ seeds }) => seeds > 0)) {
   test(`the tier loses nothing, changes nothing and keeps no orphans, with ${name}: seeds 1 to ${seeds}`, (t) =>
     assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
 }
+
+test('an object that arrives after a newer leader has deleted its segment is no orphan: seed 85', (t) =>
+  assertSeedsHold(t, [85], { withData: true, withTier: true }));
 
 const ofTier = mutations.filter(({ withTier }) => withTier === true);
 

@@ -63,11 +63,15 @@ export function areReplicasEven(cluster: Cluster): boolean {
 /** A leader that knows less of a producer than the one before refuses its next batch, or takes one twice. */
 function compareProducers(cluster: Cluster, index: number): void {
   let first: { readonly id: number; readonly batches: string } | undefined;
-  for (const { id, data } of cluster.nodes) {
+  const replicas = cluster.nodes.flatMap(({ id, data }) => {
     const partitions = [...(data?.shard.replicas.live() ?? [])];
     const partition = partitions.find(({ identity }) => identity.topic === dataTopic && identity.partition === index);
-    if (partition?.isOnline !== true) continue;
-    const entries = [...partition.log.producers.entries()];
+    return partition?.isOnline === true ? [{ id, log: partition.log }] : [];
+  });
+  // A replica that began at the log start has never seen the producers of deleted records.
+  const start = Math.max(...replicas.map(({ log }) => log.logStartOffset));
+  for (const { id, log } of replicas) {
+    const entries = [...log.producers.entries()].filter(([, { lastOffset }]) => start === 0 || lastOffset >= start);
     const each = entries.map(([key, { lastSequence, lastOffset }]) => `${key}: ${lastSequence} at ${lastOffset}`);
     const batches = each.sort().join();
     first ??= { id, batches };

@@ -4,14 +4,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../client/client.ts';
+import { KafkaError } from '../../../client/errors.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tool } from '../../support/apache/apache-tools.ts';
 import { compareCommands, type Line } from '../../support/apache/same-command.ts';
 import { joinAsStreams } from '../../support/clients/streams-member.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { eventually, until } from '../../support/nodes/until.ts';
+import { until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
 const brokers = () => byLength([nodes.ours], [nodes.theirs, nodes.ours]);
@@ -26,6 +28,11 @@ function compare(bootstrap: string, lines: readonly Line[]): Promise<void> {
       [/(?<=Valid states are: |Detected group ids: ).*/g, (found) => found.split(', ').sort().join(', ')],
     ],
   });
+}
+
+function falseIfUnknown(error: unknown): false {
+  if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
+  throw error;
 }
 
 const groups = (words: string): string => `kafka-share-groups ${words}`;
@@ -133,7 +140,7 @@ test('kafka-groups and kafka-configs know share groups and streams groups', asyn
     await client.admin.createTopic({ name: 'of-all-types', partitions: 1 });
     // Apache Kafka's coordinator hears of a topic a moment after its creation.
     const start = { topic: 'of-all-types', partition: 0, offset: 0 };
-    await eventually(() => setShareGroupOffsets(client, 'a-share-group', [start]).then(() => true));
+    await until(() => setShareGroupOffsets(client, 'a-share-group', [start]).then(() => true, falseIfUnknown));
     await joinAsStreams(client, 'a-streams-group', 'of-all-types');
   }
   const settings = 'share.auto.offset.reset=earliest,streams.num.standby.replicas=1,errors.deadletterqueue.topic.name=';

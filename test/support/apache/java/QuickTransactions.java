@@ -8,7 +8,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * other one is aborted before it has a record. Ends at the first error.
  */
 public final class QuickTransactions {
-    public static void main(String[] args) {
+    public static void main(String[] args) throws Exception {
         Map<String, Object> config = Map.of(
             "bootstrap.servers", args[0], "transactional.id", args[2], "acks", "all", "linger.ms", 0);
         try (KafkaProducer<String, String> producer =
@@ -16,7 +16,8 @@ public final class QuickTransactions {
             producer.initTransactions();
             for (int index = 0; index < Integer.parseInt(args[3]); index++) {
                 producer.beginTransaction();
-                producer.send(new ProducerRecord<>(args[1], "committed " + index));
+                // Without this wait the client itself may send the commit before the batch, if its sender is held up.
+                producer.send(new ProducerRecord<>(args[1], "committed " + index)).get();
                 producer.commitTransaction();
                 producer.beginTransaction();
                 if (index % 2 == 0) producer.send(new ProducerRecord<>(args[1], "aborted " + index));

@@ -121,7 +121,10 @@ function backupsOf(place: BackupPlace, ids: readonly string[]): Backups {
   const manifests = new Map<string, Promise<Manifest>>();
   return {
     ids,
-    manifest: (id) => manifests.getOrInsertComputed(id, () => place.manifest(id)),
+    manifest(id) {
+      if (!manifests.has(id)) manifests.set(id, place.manifest(id));
+      return manifests.get(id)!;
+    },
     async hadRecords({ entry }, timeMs) {
       for (const each of await place.partitions(entry)) {
         const source = new BackedPartition(place.segments, entry, each.partition, historyOf(each, false));

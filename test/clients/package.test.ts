@@ -14,7 +14,7 @@ import { nodeRelease, nodeReleases } from './node-release.ts';
 const root = resolve(import.meta.dirname, '../..');
 const mostInstalledBytes = 20_000_000;
 
-/** Starts `millrace` there, creates a topic through its scripts, and reads back a record that a client sent. */
+/** Starts `millrace` there, creates a topic through its scripts, restores it from a backup, and reads back a record. */
 async function serve({ directory, env }: Installation): Promise<void> {
   const parameters = ['start', '--port', '0', '--json'];
   const node = spawn(join(directory, 'node_modules/.bin/millrace'), parameters, { cwd: directory, env });
@@ -26,9 +26,17 @@ async function serve({ directory, env }: Installation): Promise<void> {
   await using client = await connect({ bootstrap });
   await using producer = client.producer();
   await producer.send({ topic: 'packed', value: 'a record' });
-  await using reader = client.reader({ topics: ['packed'], from: 'earliest' });
-  const [record] = await reader.read({ maxWaitMs: 60_000 });
-  assert.equal(Buffer.from(record!.value!).toString(), 'a record');
+  const backup = (words: string): string => {
+    const command = join(directory, 'node_modules/.bin/millrace');
+    return run(command, ['backup', ...words.split(' '), '--server', bootstrap], directory, env);
+  };
+  backup('create --to backups');
+  backup('restore --from backups --topics packed --as restored');
+  for (const topic of ['packed', 'restored']) {
+    await using reader = client.reader({ topics: [topic], from: 'earliest' });
+    const [record] = await reader.read({ maxWaitMs: 60_000 });
+    assert.equal(Buffer.from(record!.value!).toString(), 'a record');
+  }
   node.kill('SIGTERM');
   assert.deepEqual(await once(node, 'exit'), [0, null]);
 }

@@ -1,8 +1,6 @@
 /** `bin/kafka-e2e-latency.sh`: measures the time from writing a record to reading it. */
 import { randomBytes } from 'node:crypto';
-import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../client/client.ts';
-import { KafkaError } from '../client/errors.ts';
 import type { ProducerRecord } from '../client/producer.ts';
 import type { RecordReader } from '../client/reader.ts';
 import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
@@ -53,10 +51,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
 
 /** Where each partition ends; a topic that does not exist is created with one. */
 async function topicEnds(client: Client, topic: string, say: (line: string) => void) {
-  const known = await client.admin.topic(topic).catch((error: unknown) => {
-    if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return null;
-    throw error;
-  });
+  const known = await client.admin.findTopic(topic);
   if (known === null) {
     say(`Topic "${topic}" does not exist. Will create topic with 1 partition(s) and replication factor = 1`);
     await client.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1 });

@@ -70,6 +70,16 @@ export class Admin {
     return this.cluster.topic(name);
   }
 
+  /** The same, but null if there is no such topic. */
+  async findTopic(name: string): Promise<KnownTopic | null> {
+    try {
+      return await this.topic(name);
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return null;
+      throw error;
+    }
+  }
+
   /** Offsets of places in partitions, in the order of the questions. Throws KafkaError. */
   offsets(
     questions: readonly OffsetQuestion[],

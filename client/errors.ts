@@ -39,6 +39,11 @@ export class NoAnswer extends Error {
     super(message, options);
     this.reason = reason;
   }
+
+  /** The broker is away or slow, so a request that may be repeated can succeed later. */
+  get isCutOff(): boolean {
+    return this.reason === 'unreachable' || this.reason === 'disconnected' || this.reason === 'timeout';
+  }
 }
 
 /** Throws a KafkaError unless `code` is 0. */

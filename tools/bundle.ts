@@ -23,7 +23,7 @@ const entries = [
   ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: [payloadJob] }),
 ];
 
-/** No start of a node waits for these, so they share their code: each would hold the client and the registry again. */
+/** A start waits for none of these unless tiering is on, so they share their code: each would hold the client and the registry again. */
 const sharingEntries = [
   'cli/commands.ts',
   'workers/gateway.ts',

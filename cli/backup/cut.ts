@@ -4,24 +4,23 @@
  * that no transaction is in that state before the ends are read, and that `__transaction_state` gets no such record
  * meanwhile. If that fails, the brokers are asked to let commits wait; the proof stays the same.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isError, type Outcome } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { refuseError } from '../../client/errors.ts';
 import type { FoundOffset } from '../../client/list-offsets.ts';
 import { readRecords } from '../../client/read-records.ts';
 import { transactionTopic } from '../../engine/broker/transaction-questions.ts';
+import { isBrokersTopic } from '../../engine/metadata/image/states.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { commitHoldField, longestCommitHoldMs } from '../../engine/protocol/backup-fields.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
 import { decodeTransactionRecord } from '../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { LogCut, mayPass, patienceMs, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
 const offsetsTopic = '__consumer_offsets';
-/** The cluster's own state. A backup has what these topics say, and not their records. */
-const internalTopics = [offsetsTopic, transactionTopic, '__share_group_state', '__remote_log_metadata'];
 
 /** How long commits that are under way may take to end, while new ones wait. */
 const drainMs = 2000;
@@ -45,7 +44,8 @@ type Ends = readonly Outcome<FoundOffset>[];
 /** Throws CommandError if there is no such moment for a minute. */
 export async function takeCut(reading: Reading, isWanted: (topic: string) => boolean): Promise<Cut> {
   const untilMs = performance.now() + patienceMs;
-  const isOfData = (name: string): boolean => !internalTopics.includes(name) && isWanted(name);
+  // A backup has what the brokers' own topics say, and not their records.
+  const isOfData = (name: string): boolean => !isBrokersTopic(name) && isWanted(name);
   for (let attempt = 0; ; attempt++) {
     const cut = await tryCut(reading, isOfData, attempt > 0).catch((error: unknown) => {
       if (mayPass(error)) return (error as Error).message;
@@ -60,8 +60,8 @@ export async function takeCut(reading: Reading, isWanted: (topic: string) => boo
 /** Returns the reason if it fails. */
 async function tryCut(reading: Reading, isOfData: (name: string) => boolean, holds: boolean): Promise<Cut | string> {
   const { client } = reading;
-  const log = await findTopic(client, transactionTopic);
-  const offsets = await findTopic(client, offsetsTopic);
+  const log = await client.admin.findTopic(transactionTopic);
+  const offsets = await client.admin.findTopic(offsetsTopic);
   const coordinators = [...new Set(log?.partitions.map(({ leader }) => leader))];
   if (coordinators.includes(-1)) return `a partition of ${transactionTopic} has no leader`;
   const ask = (holdMs?: number) => committing(client, coordinators, holdMs);
@@ -83,12 +83,12 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
   const now = new Map((await client.admin.allTopics()).map((topic) => [topic.name, topic]));
   if (epochsOf(now.get(transactionTopic)) !== epochsOf(log)) return 'the coordinators of transactions keep moving';
   if (now.get(offsetsTopic)?.id !== offsets?.id) return `${offsetsTopic} was just created`;
-  if (log !== undefined && (await hasCommit(reading, log, offsetsOf(seen.before), offsetsOf(seen.after)))) {
+  if (log !== null && (await hasCommit(reading, log, offsetsOf(seen.before), offsetsOf(seen.after)))) {
     return 'transactions are committed all the time, and the brokers do not let them wait';
   }
   // A topic that was deleted meanwhile is not part of the backup.
   const topics = seen.topics.filter(({ name, id }) => now.get(name)?.id === id);
-  const all = offsets === undefined ? topics : [...topics, offsets];
+  const all = offsets === null ? topics : [...topics, offsets];
   const starts = await offsetsAt(client, all, 'earliest');
   const cuts = new Map<string, TopicCut>();
   for (const { name, partitions } of all) {
@@ -105,13 +105,13 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
 /** The offsets of groups come first, so none lies beyond the end of its partition. */
 async function readEnds(
   client: Client,
-  log: KnownTopic | undefined,
-  offsets: KnownTopic | undefined,
+  log: KnownTopic | null,
+  offsets: KnownTopic | null,
   isOfData: (name: string) => boolean,
   ask: () => Promise<string[]>,
 ) {
-  const endsOf = async (topic: KnownTopic | undefined): Promise<Ends> =>
-    topic === undefined ? [] : (await offsetsAt(client, [topic], 'latest')).get(topic.name)!;
+  const endsOf = async (topic: KnownTopic | null): Promise<Ends> =>
+    topic === null ? [] : (await offsetsAt(client, [topic], 'latest')).get(topic.name)!;
   const before = await endsOf(log);
   const [id] = await ask();
   if (id !== undefined) return `the commit of transaction ${id} does not end`;
@@ -122,16 +122,8 @@ async function readEnds(
   return { before, atMs, topics, ends, after: await endsOf(log) };
 }
 
-async function findTopic(client: Client, name: string): Promise<KnownTopic | undefined> {
-  try {
-    return await client.admin.topic(name);
-  } catch (error) {
-    if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
-    throw error;
-  }
-}
-
-const epochsOf = (topic: KnownTopic | undefined) => topic?.partitions.map(({ leaderEpoch }) => leaderEpoch).join();
+const epochsOf = (topic: KnownTopic | null | undefined) =>
+  topic?.partitions.map(({ leaderEpoch }) => leaderEpoch).join();
 
 async function offsetsAt(client: Client, topics: readonly KnownTopic[], at: 'earliest' | 'latest') {
   const questions = topics.flatMap(({ name, partitions }) =>

@@ -1,5 +1,5 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
-import { StoreError } from '../../engine/base/object-store.ts';
+import { isReadOnlyError } from '../../engine/base/object-store.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable, type Row } from '../millrace/context.ts';
@@ -85,7 +85,7 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
     if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
     const waiting = { onWait: (text: string) => note(context, text) };
     await using _lock = await Lock.take(place.objects, 'use', undefined, waiting).catch((error: unknown) => {
-      if (!(error instanceof StoreError) || !['forbidden', 'full'].includes(error.reason)) throw error;
+      if (!isReadOnlyError(error)) throw error;
       note(context, `Reading without a lock, so a prune may remove a backup meanwhile: ${error.message}`);
       return null;
     });

@@ -157,10 +157,7 @@ export class StoredLog {
   }
 
   private async refresh(): Promise<void> {
-    const now = await this.reading.client.admin.topic(this.topic.name).catch((error: unknown) => {
-      if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return null;
-      throw error;
-    });
+    const now = await this.reading.client.admin.findTopic(this.topic.name);
     if (now?.id !== this.topic.id) throw new TopicGone();
     this.topic = now;
   }
@@ -174,5 +171,5 @@ export class StoredLog {
 /** Whether the same request may succeed when the cluster has settled. */
 export function mayPass(error: unknown): boolean {
   if (error instanceof KafkaError) return error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE;
-  return error instanceof NoAnswer && ['unreachable', 'disconnected', 'timeout'].includes(error.reason);
+  return error instanceof NoAnswer && error.isCutOff;
 }

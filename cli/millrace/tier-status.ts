@@ -3,12 +3,8 @@ import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import { remoteMetadataPartitions } from '../../client/remote-metadata.ts';
 import { readTierStatus } from '../../client/tier-status.ts';
 import { type TierProblem, type TierStatus, tierTroubles } from '../../engine/protocol/tier-report.ts';
+import type { Obstacle } from '../doctor/advice.ts';
 import type { Row } from './context.ts';
-
-interface Warning {
-  readonly what: string;
-  readonly advice: string;
-}
 
 const waitMs = 15_000;
 
@@ -27,13 +23,13 @@ const advices: Readonly<Record<string, string>> = {
 export async function describeTier(
   client: Client,
   brokers: readonly number[],
-): Promise<{ rows: Row[]; warnings: Warning[] }> {
+): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
   if ((await remoteMetadataPartitions(client)) === 0) return { rows: [], warnings: [] };
   const answers = await Promise.all(brokers.map((node) => describeBroker(client, node)));
   return { rows: answers.flatMap(({ rows }) => rows), warnings: answers.flatMap(({ warnings }) => warnings) };
 }
 
-async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Warning[] }> {
+async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
   try {
     const status = await readTierStatus(client, node, waitMs);
     if (status === null) return { rows: [], warnings: [] };
@@ -49,7 +45,7 @@ function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
   return { node, tier: address + prefix, segments, bytes, toCopy, toDelete };
 }
 
-function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Warning {
+function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Obstacle {
   return {
     what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
     advice: `${advices[reason] ?? "The broker's log has more."} The broker keeps trying.`,

@@ -5,7 +5,7 @@ import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { fetchStored } from '../../client/read-stored.ts';
 import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
-import { StoreError } from '../../engine/base/object-store.ts';
+import { isReadOnlyError } from '../../engine/base/object-store.ts';
 import { borrowedMetadata } from '../../engine/buckets/custom-metadata.ts';
 import { SystemRandom } from '../../engine/io/random.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -74,7 +74,7 @@ export async function pin(place: BackupPlace, { topics, target: { clusterId } }:
 }
 
 function explainReadOnly(error: unknown): never {
-  if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'full')) throw error;
+  if (!isReadOnlyError(error)) throw error;
   throw new CommandError(`A restore at once must write a pin to the backup, and --copy need not: ${error.message}`);
 }
 

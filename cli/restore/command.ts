@@ -1,7 +1,8 @@
 /** `millrace backup restore` */
+
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { StoreError } from '../../engine/base/object-store.ts';
+import { isReadOnlyError } from '../../engine/base/object-store.ts';
 import { Lock } from '../backup/locks.ts';
 import { withPlace } from '../backup/open-place.ts';
 import type { BackupPlace } from '../backup/place.ts';
@@ -78,7 +79,7 @@ async function lockOf({ objects }: BackupPlace, report: RestoreReport): Promise<
   try {
     return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });
   } catch (error) {
-    if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'full')) throw error;
+    if (!isReadOnlyError(error)) throw error;
     report.say(`No lock can be written, so do not prune during the restore: ${error.message}`);
     return null;
   }

@@ -70,15 +70,12 @@ export async function patiently<T>(work: (isAgain: boolean) => Promise<T>): Prom
     try {
       return await work(round > 0);
     } catch (error) {
-      const isPassing = error instanceof KafkaError ? passing.has(error.code) : isCutOff(error);
+      const isPassing =
+        error instanceof KafkaError ? passing.has(error.code) : error instanceof NoAnswer && error.isCutOff;
       if (!isPassing || performance.now() > untilMs) throw error;
     }
     await pause(round);
   }
-}
-
-function isCutOff(error: unknown): boolean {
-  return error instanceof NoAnswer && ['unreachable', 'disconnected', 'timeout'].includes(error.reason);
 }
 
 export function pause(round: number): Promise<void> {

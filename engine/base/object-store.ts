@@ -1,4 +1,5 @@
 // A bucket, or a directory that serves as one. The stores are in engine/buckets.
+import { joinedBytes } from './joined-bytes.ts';
 
 /**
  * - `missing`: there is no such object. A bucket or directory that is not there is `refused` or `unreachable`.
@@ -30,6 +31,11 @@ export class StoreError extends Error {
     super(message);
     this.reason = reason;
   }
+}
+
+/** Whether a write failed because the store takes none, as a snapshot or with the keys of a reader. */
+export function isReadOnlyError(error: unknown): error is StoreError {
+  return error instanceof StoreError && (error.reason === 'forbidden' || error.reason === 'full');
 }
 
 /** The part of an AbortSignal that stores use. */
@@ -114,12 +120,5 @@ export async function readAll(body: Body, maxBytes: number, what: string): Promi
     if (sizeBytes > maxBytes) throw new StoreError('damaged', `${what} is longer than ${maxBytes} bytes`);
     pieces.push(piece);
   }
-  if (pieces.length === 1) return pieces[0];
-  const bytes = new Uint8Array(sizeBytes);
-  let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
-  }
-  return bytes;
+  return pieces.length === 1 ? pieces[0] : joinedBytes(pieces);
 }

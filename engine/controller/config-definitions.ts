@@ -11,7 +11,7 @@ import {
   validateGroupConfigs,
   validateTopicConfigs,
 } from '../metadata/config/validate.ts';
-import { internalTopics } from '../metadata/image/states.ts';
+import { isBrokersTopic } from '../metadata/image/states.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { BrokerLayers, ConfigRules, CreatedTopicConfig } from './config-rules.ts';
@@ -73,9 +73,10 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
 
 /** Brokers load these topics from their disks. */
 function ownTopicProblem(topic: string, values: ReadonlyMap<string, string>): string | null {
-  const isOwn = internalTopics.has(topic) || topic === '__remote_log_metadata';
   const isTiered = values.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
-  return isOwn && isTiered ? `${topic} cannot be tiered, because brokers need all of it on their disks.` : null;
+  return isBrokersTopic(topic) && isTiered
+    ? `${topic} cannot be tiered, because brokers need all of it on their disks.`
+    : null;
 }
 
 // The source of a value is known only if its synonyms are looked up.

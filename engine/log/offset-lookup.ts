@@ -28,6 +28,11 @@ export const lookupTimestamp = {
   earliestPendingUpload: -6,
 } as const;
 
+/** Whether the look-up searches for a record by its time; the others name a place in the log. */
+export function searchesRecord(timestampMs: number): boolean {
+  return timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;
+}
+
 /** `offset` -1: there is no such record. */
 export interface OffsetAndTimestamp {
   readonly offset: number;

@@ -1,4 +1,4 @@
-/** The records of `__remote_log_metadata`, as Apache Kafka's TopicBasedRemoteLogMetadataManager has them. */
+/** The records of `__remote_log_metadata`, as Apache Kafka's TopicBasedRemoteLogMetadataManager has them: without keys. */
 import type { NodeId, Uuid } from '../base/brands.ts';
 import { murmur2 } from '../base/murmur2.ts';
 import * as segmentRecord from '../protocol/generated/remote-log-segment-metadata-record.js';
@@ -12,8 +12,7 @@ import { Writer } from '../protocol/writer.ts';
 import type { SegmentChange } from './partition-catalogue.ts';
 import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
 
-/** Its records have no keys. */
-export const remoteMetadataTopic = '__remote_log_metadata';
+export { remoteMetadataTopic } from '../metadata/image/states.ts';
 
 export const partitionDeletion = { marked: 0, started: 1, finished: 2 } as const;
 

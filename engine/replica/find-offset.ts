@@ -1,4 +1,4 @@
-import { lookupTimestamp } from '../log/offset-lookup.ts';
+import { lookupTimestamp, searchesRecord } from '../log/offset-lookup.ts';
 import type { Partition } from './partition.ts';
 import { missingTier, type OffsetOrError } from './tier.ts';
 
@@ -10,8 +10,7 @@ export function findOffset(
   done: (found: OffsetOrError) => void,
 ): void {
   const { log, host } = partition;
-  const isOfRecord = timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;
-  const needsTier = (): boolean => isOfRecord && log.logStartOffset < log.localLogStartOffset;
+  const needsTier = (): boolean => searchesRecord(timestampMs) && log.logStartOffset < log.localLogStartOffset;
   const isOfTier = timestampMs <= lookupTimestamp.latestTiered && partition.logConfig.isTiered;
   if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, done);
   else if (needsTier()) done(missingTier(partition));

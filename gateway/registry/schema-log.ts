@@ -94,7 +94,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   async #catchUp(): Promise<void> {
     const client = await this.#options.client();
     const { name } = this.#options.topic;
-    const topicId = await idOf(client, name);
+    const topicId = (await client.admin.findTopic(name))?.id ?? null;
     if (topicId !== this.#topicId) this.#startOver();
     this.#topicId = topicId;
     if (topicId === null) return;
@@ -280,15 +280,6 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     this.#reader = null;
     await reader?.close();
     await this.#reading;
-  }
-}
-
-async function idOf(client: Client, topic: string): Promise<string | null> {
-  try {
-    return (await client.admin.topic(topic)).id;
-  } catch (error) {
-    if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return null;
-    throw error;
   }
 }
 

@@ -1,6 +1,6 @@
 import { type TopicRow, zeroUuid } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
-import { internalTopics } from '../../metadata/image/states.ts';
+import { internalTopics, isBrokersTopic } from '../../metadata/image/states.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { MetadataRequest } from '../../protocol/generated/metadata-request.js';
@@ -112,9 +112,8 @@ function missingNames(request: MetadataRequest, context: Request, services: Brok
       context.access.allows('Describe', 'Topic', name, 'never') &&
       services.topics.findByNameString(name) < 0 &&
       topicNameProblem(name) === null &&
-      !internalTopics.has(name) &&
-      // With the default retention it would forget tiered segments after a week.
-      name !== '__remote_log_metadata',
+      // These need their own settings: with the default retention, tiered segments would be forgotten after a week.
+      !isBrokersTopic(name),
   );
 }
 

@@ -97,7 +97,7 @@ import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
 import { orRestore } from './restore-field.ts';
 import { shareGroupApis } from './share-group-rows.ts';
-import { orLoad, orUnreadTimes } from './watch-fields.ts';
+import { orLoad, orTierStatus, orUnreadTimes } from './watch-fields.ts';
 import { withDirectories } from './with-directories.ts';
 
 const readGroup = needs('Read', 'Group');
@@ -278,7 +278,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.DescribeLogDirs,
     authorise: describeCluster,
-    handler: decoded(orLoad(withDirectories(handleDescribeLogDirs))),
+    handler: decoded(orTierStatus(orLoad(withDirectories(handleDescribeLogDirs)))),
   },
   {
     key: apiKey.CreateDelegationToken,

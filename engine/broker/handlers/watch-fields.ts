@@ -13,19 +13,28 @@ import type { BrokerServices } from '../services.ts';
 type DescribeLogDirs = Handle<DescribeLogDirsRequest, DescribeLogDirsResponse, BrokerServices>;
 type ListOffsets = Handle<ListOffsetsRequest, ListOffsetsResponse, BrokerServices>;
 
-/** A request for the load, or for the status of tiered storage, gets no directories. */
+/** A request for the load gets no directories. */
 export function orLoad(handle: DescribeLogDirs): DescribeLogDirs {
   return (request, context, services, respond) => {
     const question = readLoadQuestion(request.unknownTaggedFields);
-    if (asksForTier(request.unknownTaggedFields) && services.watch !== undefined) {
-      services.watch.tierStatus((answer) =>
-        respond({ results: [], unknownTaggedFields: answer === null ? [] : tierField(answer) }),
-      );
-    } else if (question === null || services.watch === undefined) handle(request, context, services, respond);
+    if (question === null || services.watch === undefined) handle(request, context, services, respond);
     else
       services.watch.load(question.withGroups, (load) =>
         respond({ results: [], unknownTaggedFields: loadField(load) }),
       );
+  };
+}
+
+/** Nor does a request for the status of tiered storage. */
+export function orTierStatus(handle: DescribeLogDirs): DescribeLogDirs {
+  return (request, context, services, respond) => {
+    if (!asksForTier(request.unknownTaggedFields) || services.watch === undefined) {
+      handle(request, context, services, respond);
+      return;
+    }
+    services.watch.tierStatus((answer) =>
+      respond({ results: [], unknownTaggedFields: answer === null ? [] : tierField(answer) }),
+    );
   };
 }
 

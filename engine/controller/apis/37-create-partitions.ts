@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { TopicState } from '../../metadata/image/states.ts';
+import { remoteMetadataTopic } from '../../metadata/image/states.ts';
 import { partitionRecordVersion } from '../../metadata/record-versions.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
@@ -76,7 +77,7 @@ function addPartitions(
     return apiError(errorCode.INVALID_PARTITIONS, message);
   }
   // The number decides where a partition's events lie, and so which records of the topic may be deleted.
-  if (topic.name === '__remote_log_metadata') {
+  if (topic.name === remoteMetadataTopic) {
     return apiError(errorCode.INVALID_PARTITIONS, `The number of partitions of ${topic.name} cannot change.`);
   }
   const added = wanted.count - existing;

@@ -92,3 +92,11 @@ export const internalTopics: ReadonlySet<string> = new Set([
   '__transaction_state',
   '__share_group_state',
 ]);
+
+/** The list of tiered segments. Brokers keep it as clients, so it does not show as internal. */
+export const remoteMetadataTopic = '__remote_log_metadata';
+
+/** Whether brokers create the topic and keep their own state in it. */
+export function isBrokersTopic(name: string): boolean {
+  return internalTopics.has(name) || name === remoteMetadataTopic;
+}

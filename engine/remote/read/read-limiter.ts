@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Fifo } from '../../base/fifo.ts';
+import { Slots } from '../slots.ts';
 
 export interface ReadLimits {
   /** remote.log.reader.threads */
@@ -16,8 +16,7 @@ export interface ReadLimits {
 export class ReadLimiter {
   private readonly clock: Clock;
   private readonly limits: () => ReadLimits;
-  private readonly waiting = new Fifo<() => void>();
-  private runningCount = 0;
+  private readonly slots = new Slots(() => this.limits().atOnce);
   /** The bytes that the quota has not paid for yet, as of `owedAtMs`. */
   private owedBytes = 0;
   private owedAtMs = 0;
@@ -28,7 +27,7 @@ export class ReadLimiter {
   }
 
   get isFull(): boolean {
-    return this.waiting.length >= this.limits().mostWaiting;
+    return this.slots.waitingCount >= this.limits().mostWaiting;
   }
 
   get isThrottled(): boolean {
@@ -41,18 +40,8 @@ export class ReadLimiter {
     this.settle(bytes);
   }
 
-  async run<T>(read: () => Promise<T>): Promise<T> {
-    if (this.runningCount < this.limits().atOnce) this.runningCount += 1;
-    else await new Promise<void>((resolve) => this.waiting.push(resolve));
-    try {
-      return await read();
-    } finally {
-      this.runningCount -= 1;
-      while (this.waiting.length > 0 && this.runningCount < this.limits().atOnce) {
-        this.runningCount += 1;
-        this.waiting.shift()!();
-      }
-    }
+  run<T>(read: () => Promise<T>): Promise<T> {
+    return this.slots.run(read);
   }
 
   private settle(bytes: number): number {

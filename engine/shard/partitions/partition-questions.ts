@@ -15,7 +15,7 @@ import type {
   ProducersAnswer,
   ProducersItem,
 } from '../../broker/partition-questions.ts';
-import { lookupTimestamp } from '../../log/offset-lookup.ts';
+import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { restoreRefusal } from '../../protocol/restore-fields.ts';
 import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
@@ -156,8 +156,7 @@ function lookUpOffset(
       return;
     }
     // For this reader, records above the bound do not exist yet. Places in the log always do.
-    const isRecord = item.timestampMs >= 0 || item.timestampMs === lookupTimestamp.maxTimestamp;
-    const hidden = isRecord && found.offset >= bound;
+    const hidden = searchesRecord(item.timestampMs) && found.offset >= bound;
     done(
       hidden
         ? failedLookup(isUncertain ? errorCode.OFFSET_NOT_AVAILABLE : 0)

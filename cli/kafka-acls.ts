@@ -19,6 +19,7 @@ import type { Command, Streams } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { isConfirmed } from './kit/confirm.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from './kit/option-parser.ts';
 import { parseOptionProgram } from './kit/option-program.ts';
@@ -26,15 +27,8 @@ import { parseOptionProgram } from './kit/option-program.ts';
 export const run: Command = async (parameters, streams) => {
   const options = parseOptionProgram(program, parameters);
   const { stdout, stderr } = streams;
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   const action = readAction(options);
-  const servers = {
-    bootstrap: options.value('bootstrap-server'),
-    bootstrapControllers: options.value('bootstrap-controller'),
-  };
+  const servers = serversOf(options);
   try {
     const entries = action === 'list' ? null : readEntries(options, action);
     await using client = await connectTo(servers, options.value('command-config'), { stderr });

@@ -10,14 +10,16 @@ import { KafkaError, NoAnswer, refuseError } from '../client/errors.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError, SettingsError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { type ParsedOptions, refuseBeside } from './kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from './kit/option-program.ts';
+import { linesTo } from './kit/say.ts';
 
 const program: OptionProgram = {
   summary: 'Show and change which metrics clients are asked to send.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     { name: 'list', help: 'List the names of the subscriptions.' },
     { name: 'describe', help: 'Show subscriptions.' },
     { name: 'alter', help: 'Make or change a subscription.' },
@@ -44,20 +46,13 @@ const configs = { interval: 'interval.ms', match: 'match', metrics: 'metrics' } 
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say = (line: string): void => {
-    stdout.write(`${line}\n`);
-  };
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
+  const say = linesTo(stdout);
   const action = checkOptions(options);
   const name = options.has('generate-name') ? randomUuid(new SystemRandom()) : options.value('name');
   const changes = readChanges(options);
   const resource: ConfigResource = { type: resourceType.clientMetrics, name: name ?? '' };
   try {
-    const servers = { bootstrap: options.value('bootstrap-server') };
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
     if (action === 'list') say((await subscriptions(client)).join('\n'));
     else if (action === 'describe') await describe(client, name, say);
     else if (action === 'alter') {

@@ -8,19 +8,21 @@ import { type Argument, type Arguments, type Program, parseProgram, type Subcomm
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import type { Servers } from './kit/connect.ts';
+import { bootstrapServer, commandConfig, serversOf } from './kit/connection-options.ts';
 import { describeCluster } from './kit/describe-cluster.ts';
+import { linesTo } from './kit/say.ts';
 import { withClient } from './kit/with-client.ts';
 import { unregisterController } from './metadata-quorum/change-voters.ts';
 
 const connecting: readonly Argument[] = [
-  { name: 'bootstrap-server', short: 'b', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
+  { ...bootstrapServer, short: 'b' },
   {
     name: 'bootstrap-controller',
     short: 'C',
     value: 'host:port',
     help: 'Controllers to connect to, separated by commas.',
   },
-  { name: 'command-config', short: 'c', value: 'file', help: 'Properties file with settings of the client.' },
+  { ...commandConfig, short: 'c' },
   { name: 'config', value: 'file', help: 'The earlier name of --command-config.' },
 ];
 
@@ -47,19 +49,9 @@ const program: Program<'cluster-id' | 'unregister' | 'unregister-controller' | '
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (text: string): void => {
-    stdout.write(`${text}\n`);
-  };
-  const parsed = parseProgram(program, parameters);
-  if (typeof parsed === 'string') {
-    say(parsed);
-    return 0;
-  }
-  const { command, arguments: given } = parsed;
-  const servers = {
-    bootstrap: given.value('bootstrap-server'),
-    bootstrapControllers: given.value('bootstrap-controller'),
-  };
+  const say = linesTo(stdout);
+  const { command, arguments: given } = parseProgram(program, parameters);
+  const servers = serversOf(given);
   const isWithFenced = given.has('include-fenced-brokers');
   if (isWithFenced && servers.bootstrap === undefined) {
     throw new CommandError('The option --include-fenced-brokers is only supported with --bootstrap-server option');

@@ -10,21 +10,15 @@ import { describeResources, isResource } from './configs/resources.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { parseOptionProgram } from './kit/option-program.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   const task = await readTask(options);
   const changes = task.action === 'alter' ? readChanges(options) : null;
-  const servers = {
-    bootstrap: options.value('bootstrap-server'),
-    bootstrapControllers: options.value('bootstrap-controller'),
-  };
+  const servers = serversOf(options);
   try {
     await using client = await connectTo(servers, options.value('command-config'), { stderr });
     if (changes === null) await describe(client, task, options.has('all'), (text) => stdout.write(text));

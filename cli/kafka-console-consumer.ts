@@ -11,16 +11,13 @@ import type { Command, Streams } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 import { waitForTopic } from './kit/wait-for-topic.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const options = parseConsumerOptions(parameters, (line) => stdout.write(`${line}\n`));
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
+  const options = parseConsumerOptions(parameters, linesTo(stdout));
   const formatter = await formatterOf(options.formatter, options.formatterProperties);
   using stop = new CommandSignals();
   const consumption = new Consumption(options, formatter, streams, stop.signal);

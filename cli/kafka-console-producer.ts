@@ -7,15 +7,12 @@ import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { LineSplitter } from './kit/line-splitter.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const options = parseProducerOptions(parameters, (line) => stdout.write(`${line}\n`));
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
+  const options = parseProducerOptions(parameters, linesTo(stdout));
   const { topic, bootstrap, format, isSync } = options;
   using stop = new CommandSignals();
   await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });

@@ -2,24 +2,19 @@
 import type { Client } from '../client/client.ts';
 import { KafkaError, NoAnswer } from '../client/errors.ts';
 import { deleteGroups, deleteOffsets } from './consumer-groups/delete.ts';
-import { describeGroups, type Output } from './consumer-groups/describe.ts';
+import { describeGroups } from './consumer-groups/describe.ts';
 import { failureText, GroupCommandFailure } from './consumer-groups/failure.ts';
 import { consumerGroups, listGroups } from './consumer-groups/list.ts';
 import { type GroupsOptions, parseGroupsOptions } from './consumer-groups/options.ts';
 import { resetOffsets } from './consumer-groups/reset.ts';
 import type { Command } from './kit/command.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
+import { type Output, outputTo } from './kit/say.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const output: Output = {
-    say: (line) => void stdout.write(`${line}\n`),
-    warn: (line) => void stderr.write(`${line}\n`),
-  };
+  const output = outputTo({ stdout, stderr });
   const options = parseGroupsOptions(parameters, output.warn);
-  if (typeof options === 'string') {
-    output.say(options);
-    return 0;
-  }
   const { action, parsed } = options;
   if (action === 'validate-regex') {
     output.say(await validateRegex(parsed.value('validate-regex')!));
@@ -27,8 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
   const callTimeoutMs = parsed.integer('timeout');
   const more = { stderr, ...(callTimeoutMs === undefined ? {} : { callTimeoutMs }) };
-  const servers = { bootstrap: parsed.value('bootstrap-server') };
-  await using client = await connectTo(servers, parsed.value('command-config'), more);
+  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
     await carryOut(client, options, output);
   } catch (error) {

@@ -6,15 +6,12 @@ import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (line: string): void => void stdout.write(`${line}\n`);
+  const say = linesTo(stdout);
   const options = parseConsumerPerfOptions(parameters, say);
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
   if (!options.hidesHeader) say(header(options.isDetailed));
   using stop = new CommandSignals();
   await using client = await connectTo({ bootstrap: options.bootstrap }, undefined, { ...options.connect, stderr });

@@ -7,14 +7,16 @@ import { KafkaError, NoAnswer, refuseError } from '../client/errors.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { OptionError, type ParsedOptions, refuseBeside } from './kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from './kit/option-program.ts';
+import { linesTo, type Say } from './kit/say.ts';
 
 const program: OptionProgram = {
   summary: 'Make, renew, end and show delegation tokens, with which clients can log in for a limited time.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     {
       name: 'command-config',
       value: 'file',
@@ -47,7 +49,6 @@ const program: OptionProgram = {
 
 const actions = ['create', 'renew', 'expire', 'describe'] as const;
 type Action = (typeof actions)[number];
-type Say = (line: string) => void;
 
 /** The options that each action requires, and those that belong only to other actions. */
 const needed: Readonly<Record<Action, readonly string[]>> = {
@@ -65,20 +66,13 @@ const foreign: Readonly<Record<Action, readonly string[]>> = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say: Say = (line) => {
-    stdout.write(`${line}\n`);
-  };
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
+  const say = linesTo(stdout);
   const action = requireOneAction(options, actions, '--create, --renew, --expire or --describe');
   const missing = ['bootstrap-server', 'command-config', ...needed[action]].find((name) => !options.has(name));
   if (missing !== undefined) throw new OptionError(`Missing required argument "[${missing}]"`);
   refuseBeside(options, action, foreign[action]);
   try {
-    const servers = { bootstrap: options.value('bootstrap-server') };
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
     await perform[action](client, options, say);
     return 0;
   } catch (error) {

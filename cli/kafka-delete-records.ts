@@ -4,6 +4,7 @@ import { isError, partitionName } from '../client/ask-leaders.ts';
 import type { PartitionOffset } from '../client/delete-records.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { JsonFields, parseJson, readTextFile } from './kit/json-fields.ts';
 import { requireOptions } from './kit/option-parser.ts';
@@ -14,8 +15,8 @@ import { withClient } from './kit/with-client.ts';
 const program: OptionProgram = {
   summary: 'Delete the records of partitions that lie before given offsets.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     {
       name: 'offset-json-file',
       value: 'file',
@@ -26,14 +27,9 @@ const program: OptionProgram = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   requireOptions(options, 'bootstrap-server', 'offset-json-file');
   const before = parseOffsets(readTextFile(options.value('offset-json-file')!));
-  const servers = { bootstrap: options.value('bootstrap-server') };
-  return withClient(servers, options.value('command-config'), { stderr }, async (client) => {
+  return withClient(serversOf(options), options.value('command-config'), { stderr }, async (client) => {
     stdout.write('Executing records delete operation\n');
     const outcomes = await client.admin.tryDeleteRecords(before);
     stdout.write('Records delete operation completed:\n');

@@ -16,10 +16,6 @@ import { TextOutput } from './kit/text-output.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') {
-    stdout.write(`${parsed}\n`);
-    return 0;
-  }
   const plan = await planDump(parsed);
   const output = new TextOutput(stdout);
   const problems: string[] = [];

@@ -11,18 +11,15 @@ import { clientSettings, connectTo } from './kit/connect.ts';
 import { doubleText } from './kit/double-text.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { Latencies } from './kit/latencies.ts';
+import { linesTo } from './kit/say.ts';
 
 const readTimeoutMs = 60_000;
 /** One latency of so many is printed. */
 const shownEvery = 1000;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (line: string): void => void stdout.write(`${line}\n`);
+  const say = linesTo(stdout);
   const options = parseLatencyOptions(parameters, say);
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
   const { bootstrap, topic, properties, acks } = options;
   await using client = await connectTo({ bootstrap }, undefined, { ...clientSettings(properties), stderr });
   try {

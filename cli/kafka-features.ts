@@ -5,6 +5,8 @@ import { newLevels, updateFeatures } from './features/update-features.ts';
 import { type Argument, type Arguments, type Parsed, type Program, parseProgram } from './kit/argument-parser.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError, UsageError } from './kit/command-error.ts';
+import { bootstrapServer, commandConfig, serversOf } from './kit/connection-options.ts';
+import { linesTo } from './kit/say.ts';
 import { withClient } from './kit/with-client.ts';
 import { featureDependencies, parseFeatureLevel, versionMapping } from './storage/feature-levels.ts';
 
@@ -32,9 +34,9 @@ const program: Program<Name> = {
   name: 'kafka-features',
   summary: 'Look at the features of a cluster, or change their levels.',
   common: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
+    bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, separated by commas.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    commandConfig,
   ],
   exclusive: [{ names: ['bootstrap-server', 'bootstrap-controller'] }],
   commands: {
@@ -64,15 +66,8 @@ const program: Program<Name> = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (line: string): void => {
-    stdout.write(`${line}\n`);
-  };
-  const parsed = parse(parameters);
-  if (typeof parsed === 'string') {
-    say(parsed);
-    return 0;
-  }
-  const { command, arguments: given } = parsed;
+  const say = linesTo(stdout);
+  const { command, arguments: given } = parse(parameters);
   if (command === 'version-mapping') {
     versionMapping(given.value('release-version')).forEach(say);
     return 0;
@@ -81,10 +76,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     for (const text of given.values('feature')) dependencies(text).forEach(say);
     return 0;
   }
-  const servers = {
-    bootstrap: given.value('bootstrap-server'),
-    bootstrapControllers: given.value('bootstrap-controller'),
-  };
+  const servers = serversOf(given);
   if (servers.bootstrap === undefined && servers.bootstrapControllers === undefined) {
     throw wrongLine('You must specify either --bootstrap-controller or --bootstrap-server.');
   }
@@ -112,7 +104,7 @@ function dependencies(text: string): readonly string[] {
 }
 
 /** Throws CommandError: this command shows no usage with its errors. */
-function parse(parameters: readonly string[]): Parsed<Name> | string {
+function parse(parameters: readonly string[]): Parsed<Name> {
   try {
     return parseProgram(program, parameters);
   } catch (error) {

@@ -9,6 +9,7 @@ import { type PartitionFilter, partitionFilter } from './get-offsets/partition-f
 import type { Command, Streams } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { OptionError, type ParsedOptions, requireOptions } from './kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from './kit/option-program.ts';
@@ -27,8 +28,8 @@ const placeNames = Object.entries(places).sort(([a], [b]) => Number(b) - Number(
 const program: OptionProgram = {
   summary: 'Show offsets of partitions, as topic:partition:offset.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     { name: 'topic', value: 'pattern', help: 'Regular expressions for names of topics, separated by commas.' },
     { name: 'partitions', value: 'ids', help: 'Numbers of partitions, separated by commas.' },
     {
@@ -47,10 +48,6 @@ const program: OptionProgram = {
 
 export const run: Command = async (parameters, streams) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    streams.stdout.write(`${options}\n`);
-    return 0;
-  }
   requireOptions(options, 'bootstrap-server');
   try {
     await printOffsets(options, streams);
@@ -65,8 +62,7 @@ export const run: Command = async (parameters, streams) => {
 async function printOffsets(options: ParsedOptions, { stdout, stderr }: Streams): Promise<void> {
   const at = parseTime(options.value('time') ?? 'latest');
   const filter = partitionFilter(options);
-  const servers = { bootstrap: options.value('bootstrap-server') };
-  await using client = await connectTo(servers, options.value('command-config'), { stderr });
+  await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
   const questions = await choosePartitions(client, filter, options.has('exclude-internal-topics'), at);
   if (questions.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters');
   const lines: string[] = [];

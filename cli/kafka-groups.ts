@@ -4,14 +4,15 @@ import { columnWidth, tableRow } from './consumer-groups/table.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { OptionError, type ParsedOptions, refuseBeside } from './kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from './kit/option-program.ts';
 
 const program: OptionProgram = {
   summary: 'List the groups of a cluster, of all types.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     { name: 'list', help: 'List the groups. Required.' },
     { name: 'group-type', value: 'type', help: 'Only groups of this type: classic, consumer, share or streams.' },
     { name: 'protocol', value: 'protocol', help: 'Only groups of this protocol, such as consumer or connect.' },
@@ -31,13 +32,8 @@ interface Group {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') {
-    stdout.write(`${parsed}\n`);
-    return 0;
-  }
   const isAsked = filterOf(parsed);
-  const servers = { bootstrap: parsed.value('bootstrap-server') };
-  await using client = await connectTo(servers, parsed.value('command-config'), { stderr });
+  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), { stderr });
   const groups = (await client.admin.groups()).map(groupOf).filter(isAsked);
   const width = columnWidth(
     groups.map(({ id }) => id),

@@ -8,6 +8,7 @@ import type { TopicPartition } from '../client/cluster.ts';
 import { refuseError } from '../client/errors.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { exceptionText } from './kit/exception-text.ts';
 import { JsonFields, parseJson, readTextFile } from './kit/json-fields.ts';
 import { OptionError, type ParsedOptions } from './kit/option-parser.ts';
@@ -23,13 +24,8 @@ const waitMs = 30_000;
 const program: OptionProgram = {
   summary: 'Let partitions elect their leader: the preferred one, or one that is not in sync where none else is left.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    {
-      name: 'command-config',
-      aliases: ['admin.config'],
-      value: 'file',
-      help: 'Properties file with settings of the client.',
-    },
+    requiredBootstrapServer,
+    { ...commandConfig, aliases: ['admin.config'] },
     {
       name: 'election-type',
       value: 'type',
@@ -48,14 +44,9 @@ const program: OptionProgram = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   const type = checkOptions(options);
   const partitions = readPartitions(options);
-  const servers = { bootstrap: options.value('bootstrap-server') };
-  const outcomes = await withClient(servers, options.value('command-config'), { stderr }, (client) =>
+  const outcomes = await withClient(serversOf(options), options.value('command-config'), { stderr }, (client) =>
     elect(client, type, partitions),
   );
   const names = (isChosen: (code: number) => boolean): string[] =>

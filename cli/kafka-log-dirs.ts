@@ -5,6 +5,7 @@ import type { Client } from '../client/client.ts';
 import { refuseError } from '../client/errors.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from './kit/connection-options.ts';
 import { exceptionClass } from './kit/exception-text.ts';
 import { requireOptions } from './kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from './kit/option-program.ts';
@@ -13,8 +14,8 @@ import { withClient } from './kit/with-client.ts';
 const program: OptionProgram = {
   summary: 'Show the size of partitions in the log directories of brokers.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     { name: 'describe', help: 'Show the log directories. Required.' },
     { name: 'topic-list', value: 'topics', help: 'Only these topics, separated by commas.' },
     { name: 'broker-list', value: 'ids', help: 'Only these brokers, separated by commas.' },
@@ -23,15 +24,10 @@ const program: OptionProgram = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   requireOptions(options, 'bootstrap-server', 'describe');
   const asked = items(options.value('broker-list')).map(parseId);
   const topics = new Set(items(options.value('topic-list')));
-  const servers = { bootstrap: options.value('bootstrap-server') };
-  return withClient(servers, options.value('command-config'), { stderr }, async (client) => {
+  return withClient(serversOf(options), options.value('command-config'), { stderr }, async (client) => {
     const existing = (await client.admin.nodes()).sort((a, b) => a - b);
     const unknown = asked.filter((id) => !existing.includes(id));
     if (unknown.length > 0) {

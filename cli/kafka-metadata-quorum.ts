@@ -2,7 +2,9 @@
 import { type Arguments, type Program, parseProgram } from './kit/argument-parser.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
+import { bootstrapServer, serversOf } from './kit/connection-options.ts';
 import { readPropertiesFile } from './kit/properties-file.ts';
+import { linesTo } from './kit/say.ts';
 import { withClient } from './kit/with-client.ts';
 import { addController, removeController } from './metadata-quorum/change-voters.ts';
 import { replicationText, statusText } from './metadata-quorum/describe-quorum.ts';
@@ -13,7 +15,7 @@ const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
   name: 'kafka-metadata-quorum',
   summary: 'Look at the quorum of controllers, or change its voters.',
   common: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
+    bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, separated by commas.' },
     {
       name: 'command-config',
@@ -45,15 +47,8 @@ const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (text: string): void => {
-    stdout.write(`${text}\n`);
-  };
-  const parsed = parseProgram(program, parameters);
-  if (typeof parsed === 'string') {
-    say(parsed);
-    return 0;
-  }
-  const { command, arguments: given } = parsed;
+  const say = linesTo(stdout);
+  const { command, arguments: given } = parseProgram(program, parameters);
   if (command === 'describe') checkDescribe(given);
   const config = given.value('command-config');
   if (command === 'add-controller' && config === undefined) {
@@ -61,10 +56,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
       'You must supply the configuration file of the controller you are adding when using add-controller.',
     );
   }
-  const servers = {
-    bootstrap: given.value('bootstrap-server'),
-    bootstrapControllers: given.value('bootstrap-controller'),
-  };
+  const servers = serversOf(given);
   await withClient(servers, config, { stderr }, async (client) => {
     if (command === 'describe') {
       const isReplication = given.has('replication');

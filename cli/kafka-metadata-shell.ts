@@ -30,10 +30,6 @@ export const run: Command = async (parameters, streams) => {
     { summary, arguments: options, words: '[command ...]' },
     parameters,
   );
-  if (typeof parsed === 'string') {
-    stdout.write(`${parsed}\n`);
-    return 0;
-  }
   const path = parsed.value('snapshot')!;
   const isInteractive = parsed.words.length === 0;
   if (isInteractive) stdout.write('Loading...\n');

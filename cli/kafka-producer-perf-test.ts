@@ -4,17 +4,14 @@ import type { Producer } from '../client/producer.ts';
 import type { Command } from './kit/command.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 import { type PerfOptions, parsePerfOptions } from './producer-perf/options.ts';
 import { Report } from './producer-perf/report.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (line: string): void => void stdout.write(`${line}\n`);
+  const say = linesTo(stdout);
   const options = parsePerfOptions(parameters, say);
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
   const { bootstrap, warmupCount, intervalMs } = options;
   using stop = new CommandSignals();
   await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });

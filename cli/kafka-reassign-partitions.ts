@@ -5,6 +5,7 @@ import { listReassignments } from '../client/reassignments.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
 import { readTextFile } from './kit/json-fields.ts';
 import type { ParsedOptions } from './kit/option-parser.ts';
@@ -20,18 +21,10 @@ type Write = (text: string) => void;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   const action = checkOptions(options);
   try {
     const carryOut = prepare(action, options, (text) => stdout.write(text));
-    const servers = {
-      bootstrap: options.value('bootstrap-server'),
-      bootstrapControllers: options.value('bootstrap-controller'),
-    };
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
     await carryOut(client);
     return 0;
   } catch (error) {

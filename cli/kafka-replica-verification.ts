@@ -25,10 +25,6 @@ const program: OptionProgram = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  if (typeof options === 'string') {
-    stdout.write(`${options}\n`);
-    return 0;
-  }
   requireOptions(options, 'broker-list');
   const settings = {
     maxWaitMs: options.integer('max-wait-ms') ?? 1000,

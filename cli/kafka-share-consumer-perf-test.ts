@@ -7,6 +7,7 @@ import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 
 /** What was read up to a time on the wall's clock. */
@@ -28,12 +29,8 @@ const header = 'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, dat
 const readWaitMs = 100;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = (line: string): void => void stdout.write(`${line}\n`);
+  const say = linesTo(stdout);
   const options = parseSharePerfOptions(parameters, say);
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
   if (!options.hidesHeader) say(header);
   using stop = new CommandSignals();
   await using open = new AsyncDisposableStack();

@@ -1,30 +1,23 @@
 /** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes where they begin. */
 import type { Client } from '../client/client.ts';
 import { KafkaError, NoAnswer } from '../client/errors.ts';
-import type { Output } from './consumer-groups/describe.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import type { Command } from './kit/command.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { type Output, outputTo } from './kit/say.ts';
 import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
 import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
 import { resetShareOffsets } from './share-groups/reset.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const output: Output = {
-    say: (line) => void stdout.write(`${line}\n`),
-    warn: (line) => void stderr.write(`${line}\n`),
-  };
+  const output = outputTo({ stdout, stderr });
   const options = parseShareGroupsOptions(parameters);
-  if (typeof options === 'string') {
-    output.say(options);
-    return 0;
-  }
   const { parsed } = options;
   const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
-  const servers = { bootstrap: parsed.value('bootstrap-server') };
-  await using client = await connectTo(servers, parsed.value('command-config'), more);
+  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
     await carryOut(client, options, output);
   } catch (error) {

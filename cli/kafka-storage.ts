@@ -3,6 +3,7 @@ import { SystemRandom } from '#engine/io/random.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import type { Command } from './kit/command.ts';
 import { readBrokerConfig } from './kit/properties-file.ts';
+import { linesTo } from './kit/say.ts';
 import { parseStorageArguments } from './storage/arguments.ts';
 import { featureDependencies, parseFeatureLevel, versionMapping } from './storage/feature-levels.ts';
 import { format } from './storage/format.ts';
@@ -10,14 +11,8 @@ import { planFormat } from './storage/format-plan.ts';
 import { storageInfo } from './storage/info.ts';
 
 export const run: Command = async (parameters, { stdout }) => {
-  const say = (line: string): void => {
-    stdout.write(`${line}\n`);
-  };
+  const say = linesTo(stdout);
   const args = parseStorageArguments(parameters);
-  if (typeof args === 'string') {
-    say(args);
-    return 0;
-  }
   switch (args.command) {
     case 'random-uuid':
       say(randomUuid(new SystemRandom()));

@@ -1,11 +1,12 @@
 /** `bin/kafka-streams-groups.sh`: lists, describes and deletes streams groups, and changes their offsets. */
 import type { Client } from '../client/client.ts';
 import { KafkaError, NoAnswer } from '../client/errors.ts';
-import type { Output } from './consumer-groups/describe.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import type { Command } from './kit/command.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { type Output, outputTo } from './kit/say.ts';
 import { groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { deleteStreamsGroups } from './streams-groups/delete.ts';
 import { describeStreamsGroups } from './streams-groups/describe.ts';
@@ -16,27 +17,17 @@ const states = ['Stable', 'Dead', 'Empty', 'Assigning', 'Reconciling', 'NotReady
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseStreamsGroupsOptions(parameters);
-  const say = (line: string): void => void stdout.write(`${line}\n`);
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
+  const output = outputTo({ stdout, stderr });
   const { parsed } = options;
-  await using client = await connectTo(
-    { bootstrap: parsed.value('bootstrap-server') },
-    parsed.value('command-config'),
-    {
-      stderr,
-      callTimeoutMs: parsed.integer('timeout') ?? 30_000,
-    },
-  );
+  const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
+  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
-    return await carryOut(client, options, { say, warn: (line) => void stderr.write(`${line}\n`) });
+    return await carryOut(client, options, output);
   } catch (error) {
     if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoAnswer))
       throw error;
     const reason = error instanceof GroupCommandFailure ? error.message : thrownText(error);
-    say(`\nError: Executing streams group command failed due to ${reason}`);
+    output.say(`\nError: Executing streams group command failed due to ${reason}`);
     return 1;
   }
 };

@@ -3,7 +3,9 @@ import { KafkaError, NoAnswer } from '../client/errors.ts';
 import type { Command } from './kit/command.ts';
 import { CommandError, SettingsError } from './kit/command-error.ts';
 import { connectTo } from './kit/connect.ts';
+import { serversOf } from './kit/connection-options.ts';
 import { parseOptionProgram } from './kit/option-program.ts';
+import { linesTo } from './kit/say.ts';
 import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
 import { describe } from './topics/describe.ts';
 import { matchingTopics } from './topics/matching-topics.ts';
@@ -11,13 +13,7 @@ import { checkOptions, program } from './topics/options.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say = (line: string): void => {
-    stdout.write(`${line}\n`);
-  };
-  if (typeof options === 'string') {
-    say(options);
-    return 0;
-  }
+  const say = linesTo(stdout);
   const action = checkOptions(options);
   if (options.has('delete-config')) {
     stderr.write('--delete-config has no effect since Kafka 4.0: use kafka-configs.sh --alter --delete-config.\n');
@@ -26,8 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     say('Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID');
   }
   try {
-    const servers = { bootstrap: options.value('bootstrap-server') };
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
     if (action === 'list') say((await matchingTopics(client, options)).map(({ name }) => name).join('\n'));
     else if (action === 'describe') await describe(client, options, (text) => stdout.write(text));
     else if (action === 'create') await createTopic(client, options, say);

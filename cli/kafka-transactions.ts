@@ -6,6 +6,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { type Argument, type Arguments, type Program, parseProgram } from './kit/argument-parser.ts';
 import type { Command } from './kit/command.ts';
 import { clientSettings } from './kit/connect.ts';
+import { bootstrapServer, commandConfig, serversOf } from './kit/connection-options.ts';
 import { readPropertiesFile } from './kit/properties-file.ts';
 import { withClient } from './kit/with-client.ts';
 import { abort, parseAbortion } from './transactions/abort.ts';
@@ -27,15 +28,7 @@ type Name = 'list' | 'describe' | 'describe-producers' | 'abort' | 'find-hanging
 const program: Program<Name> = {
   name: 'kafka-transactions.sh',
   summary: 'Look at transactions and their producers, and end transactions that hang.',
-  common: [
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
-    {
-      name: 'bootstrap-server',
-      value: 'host:port',
-      required: true,
-      help: 'Brokers to connect to, separated by commas.',
-    },
-  ],
+  common: [commandConfig, { ...bootstrapServer, required: true }],
   commands: {
     list: {
       summary: 'Show the transactional ids and what their transactions do.',
@@ -93,15 +86,9 @@ const program: Program<Name> = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const asksForVersion = parameters.length === 1 && parameters[0] === '-v';
-  const parsed = parseProgram(program, asksForVersion ? ['--version'] : parameters);
-  if (typeof parsed === 'string') {
-    stdout.write(`${parsed}\n`);
-    return 0;
-  }
-  const { command, arguments: given } = parsed;
+  const { command, arguments: given } = parseProgram(program, asksForVersion ? ['--version'] : parameters);
   const work = prepare[command](given);
-  const servers = { bootstrap: given.value('bootstrap-server') };
-  const text = await withClient(servers, given.value('command-config'), { stderr }, work);
+  const text = await withClient(serversOf(given), given.value('command-config'), { stderr }, work);
   if (text !== undefined) stdout.write(`${text}\n`);
   return 0;
 };

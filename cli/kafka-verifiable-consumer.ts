@@ -8,6 +8,7 @@ import type { Command } from './kit/command.ts';
 import { CommandError } from './kit/command-error.ts';
 import { clientSettings, connectTo } from './kit/connect.ts';
 import { thrownText } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 import { waitForTopic } from './kit/wait-for-topic.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
@@ -40,11 +41,7 @@ const program: VerifiableProgram = {
 type Tell = ReturnType<typeof eventWriter>;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const given = parseVerifiable(program, parameters, (line) => stdout.write(`${line}\n`));
-  if (typeof given === 'string') {
-    stdout.write(`${given}\n`);
-    return 0;
-  }
+  const given = parseVerifiable(program, parameters, linesTo(stdout));
   const tell = eventWriter(stdout);
   const properties = consumerProperties(given);
   using stop = new CommandSignals();

@@ -8,6 +8,7 @@ import { producerSettings } from './kit/client-settings.ts';
 import type { Command } from './kit/command.ts';
 import { clientSettings, connectTo } from './kit/connect.ts';
 import { exceptionClass } from './kit/exception-text.ts';
+import { linesTo } from './kit/say.ts';
 import { CommandSignals } from './kit/stop-signals.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
@@ -28,11 +29,7 @@ const program: VerifiableProgram = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const given = parseVerifiable(program, parameters, (line) => stdout.write(`${line}\n`));
-  if (typeof given === 'string') {
-    stdout.write(`${given}\n`);
-    return 0;
-  }
+  const given = parseVerifiable(program, parameters, linesTo(stdout));
   const { properties } = given;
   properties.set('acks', String(given.integer('acks') ?? -1));
   const tell = eventWriter(stdout);

@@ -10,6 +10,7 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { bootstrapServer, commandConfig } from '../kit/connection-options.ts';
 import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../kit/option-program.ts';
 
@@ -18,9 +19,9 @@ const named = (name: string, value: string, help: string): Option => ({ name, va
 export const program: OptionProgram = {
   summary: 'Show and change access control lists.',
   options: [
-    named('bootstrap-server', 'host:port', 'Brokers to connect to, separated by commas.'),
+    bootstrapServer,
     named('bootstrap-controller', 'host:port', 'Controllers to connect to instead of brokers.'),
-    named('command-config', 'file', 'Properties file with settings of the client.'),
+    commandConfig,
     { name: 'add', help: 'Add entries that allow or deny an operation.' },
     { name: 'remove', help: 'Remove the described entries, or all entries of the named resources.' },
     { name: 'list', help: 'Show the entries of the named resources, or all entries.' },

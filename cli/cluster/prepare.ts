@@ -95,7 +95,6 @@ async function prepareNode(
 /** Formats the directories of a node that are not formatted yet, with flags of `kafka-storage.sh format`. Throws CommandError. */
 export async function formatNode(file: string, clusterId: string, flags: readonly string[]): Promise<void> {
   const args = parseStorageArguments(['format', '-t', clusterId, '-c', file, ...flags]);
-  if (typeof args === 'string') throw new CommandError(args);
   const config = readBrokerConfig(file);
   await format(config, planFormat(config, args), true, () => {});
 }

@@ -3,6 +3,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { CommandError } from '../kit/command-error.ts';
+import { bootstrapServer, commandConfig } from '../kit/connection-options.ts';
 import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../kit/option-program.ts';
 import { repeated } from '../kit/repeated.ts';
@@ -52,9 +53,9 @@ const named: readonly Option[] = [
 export const program: OptionProgram = {
   summary: 'Show and change the configs of topics, brokers, groups, clients, users and addresses.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
+    bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to instead of brokers.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    commandConfig,
     { name: 'describe', help: 'Show the configs.' },
     { name: 'alter', help: 'Change the configs.' },
     { name: 'all', help: 'With --describe: also those that the entity has from elsewhere, such as defaults.' },

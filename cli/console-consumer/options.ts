@@ -5,6 +5,7 @@ import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { clientSettings } from '../kit/connect.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { topicPattern } from '../kit/name-pattern.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
@@ -29,7 +30,7 @@ const renamed = {
 const program: OptionProgram = {
   summary: 'Print the records of topics.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. This or --include is required.' },
     { name: 'include', value: 'pattern', help: 'A regular expression: all topics whose whole name it fits are read.' },
     { name: 'partition', value: 'number', help: 'Read only this partition of the topic.' },
@@ -47,13 +48,9 @@ const program: OptionProgram = {
   ],
 };
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseConsumerOptions(
-  parameters: readonly string[],
-  say: (line: string) => void,
-): ConsumerOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseConsumerOptions(parameters: readonly string[], say: (line: string) => void): ConsumerOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   refuseBothNames(parsed, 'consumer-property', 'command-property');
   refuseBothNames(parsed, 'consumer.config', 'command-config');
   warnOfOldNames(parsed, [renamed.property, renamed.config], 'Option', say);

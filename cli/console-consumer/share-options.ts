@@ -4,6 +4,7 @@ import type { ShareConsumerSettings } from '../../client/share/consumer.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../kit/client-settings.ts';
 import { clientSettings } from '../kit/connect.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { fileAndValues } from '../kit/property-values.ts';
@@ -25,7 +26,7 @@ const defaultName = 'console-share-consumer';
 const program: OptionProgram = {
   summary: 'Print the records of a topic as a member of a share group, and accept them.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. Required.' },
     { name: 'group', value: 'id', help: `The share group; ${defaultName} by default.` },
     { name: 'release', help: 'Release each record, so that it is delivered again.' },
@@ -36,13 +37,12 @@ const program: OptionProgram = {
   ],
 };
 
-/** A text is for standard output, and the end. Throws CommandError. */
+/** Throws CommandError and TextRequested. */
 export function parseShareConsumerOptions(
   parameters: readonly string[],
   say: (line: string) => void,
-): ShareConsumerOptions | string {
+): ShareConsumerOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   if (!parsed.has('topic')) throw new OptionError('--topic is a required argument');
   requireOptions(parsed, 'bootstrap-server');
   if (parsed.has('reject') && parsed.has('release')) {

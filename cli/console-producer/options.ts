@@ -5,6 +5,7 @@ import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../kit/client-settings.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { clientSettings } from '../kit/connect.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { fileAndValues, integerProperty } from '../kit/property-values.ts';
@@ -45,7 +46,7 @@ const shortcuts: Readonly<Record<string, string>> = {
 const program: OptionProgram = {
   summary: 'Write each line of standard input to a topic.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to write to. Required.' },
     {
       name: 'reader-property',
@@ -84,13 +85,9 @@ const program: OptionProgram = {
 
 const defaultReader = 'org.apache.kafka.tools.LineMessageReader';
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseProducerOptions(
-  parameters: readonly string[],
-  say: (line: string) => void,
-): ProducerOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseProducerOptions(parameters: readonly string[], say: (line: string) => void): ProducerOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   requireOptions(parsed, 'topic');
   refuseBothNames(parsed, 'command-config', 'producer.config');
   refuseBothNames(parsed, 'command-property', 'producer-property');

@@ -6,10 +6,9 @@ import type { TopicPartition } from '../../client/cluster.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { type DeletedOffset, deleteGroup, deleteGroupOffsets } from '../../client/groups.ts';
 import { exceptionText } from '../kit/exception-text.ts';
+import type { Say } from '../kit/say.ts';
 import { parseTopicArgument } from './scope.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
-
-type Say = (line: string) => void;
 
 export async function deleteGroups(client: Client, groups: readonly string[], say: Say): Promise<void> {
   const names = [...new Set(groups)];

@@ -4,13 +4,9 @@ import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { describeGroup, type GroupDescription, type GroupOffset, groupOffsets } from '../../client/groups.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 import { membersTable } from './members-table.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
-
-export interface Output {
-  say(line: string): void;
-  warn(line: string): void;
-}
 
 /** So many groups are asked about at one time. */
 const groupsAtOnce = 16;

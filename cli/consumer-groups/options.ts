@@ -1,4 +1,5 @@
 /** The command line of `kafka-consumer-groups.sh`. */
+import { bootstrapServer, commandConfig } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
 
@@ -39,8 +40,8 @@ export const scenarioOptions: OptionProgram['options'] = [
 const program: OptionProgram = {
   summary: 'List, describe and delete consumer groups, and change their offsets.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    bootstrapServer,
+    commandConfig,
     { name: 'list', help: 'List the groups.' },
     { name: 'describe', help: 'Show offsets and lag of groups, or what --members or --state asks for.' },
     { name: 'delete', help: 'Delete groups that have no members.' },
@@ -83,13 +84,9 @@ export interface GroupsOptions {
   readonly parsed: ParsedOptions;
 }
 
-/** A text is for standard output, and the end. `warn` writes to standard error. Throws CommandError. */
-export function parseGroupsOptions(
-  parameters: readonly string[],
-  warn: (line: string) => void,
-): GroupsOptions | string {
+/** `warn` writes to standard error. Throws CommandError and TextRequested. */
+export function parseGroupsOptions(parameters: readonly string[], warn: (line: string) => void): GroupsOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   if (!parsed.has('validate-regex')) requireOptions(parsed, 'bootstrap-server');
   if (parsed.has('describe')) checkDescribe(parsed);
   if (parsed.has('delete')) checkDelete(parsed);

@@ -9,7 +9,7 @@ import { CommandError } from '../kit/command-error.ts';
 import { durationMs } from '../kit/duration.ts';
 import { dateTimeMs } from '../kit/java-time.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
-import type { Output } from './describe.ts';
+import type { Output } from '../kit/say.ts';
 import { GroupCommandFailure } from './failure.ts';
 import type { resetScenarios } from './options.ts';
 import { requirePartitions } from './scope.ts';

@@ -6,7 +6,7 @@ import { KafkaError } from '../../client/errors.ts';
 import type { CommittedOffset } from '../../client/group-member.ts';
 import { describeGroup, groupOffsets, setGroupOffsets } from '../../client/groups.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
-import type { Output } from './describe.ts';
+import type { Output } from '../kit/say.ts';
 import { type GroupPlans, offsetsToCsv, readOffsetsFile } from './offsets-csv.ts';
 import { planReset, withinLog } from './reset-plan.ts';
 import { partitionsToReset, requirePartitions } from './scope.ts';

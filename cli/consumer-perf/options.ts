@@ -4,6 +4,7 @@ import type { ConnectSettings } from '../../client/settings.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
 import { clientSettings } from '../kit/connect.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { topicPattern } from '../kit/name-pattern.ts';
 import { requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
@@ -18,7 +19,7 @@ export interface ConsumerPerfOptions extends Measure {
 const program: OptionProgram = {
   summary: 'Measure how fast records can be read from topics.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. This or --include is required.' },
     { name: 'include', value: 'pattern', help: 'A regular expression: all topics whose whole name it fits are read.' },
     { name: 'group', value: 'id', help: 'The group to read as; a new one by default.' },
@@ -29,13 +30,12 @@ const program: OptionProgram = {
   ],
 };
 
-/** A text is for standard output, and the end. Throws CommandError. */
+/** Throws CommandError and TextRequested. */
 export function parseConsumerPerfOptions(
   parameters: readonly string[],
   say: (line: string) => void,
-): ConsumerPerfOptions | string {
+): ConsumerPerfOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   requireOneOf(parsed, 'messages', 'num-records');
   requireOneOf(parsed, 'topic', 'include');
   requireOptions(parsed, 'bootstrap-server');

@@ -4,6 +4,7 @@ import type { ShareConsumerSettings } from '../../client/share/consumer.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../kit/client-settings.ts';
 import { clientSettings } from '../kit/connect.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { type Measure, measureOf, measureOptions, requireOneOf } from './measure.ts';
@@ -23,7 +24,7 @@ const mostConsumers = 1000;
 const program: OptionProgram = {
   summary: 'Measure how fast a share group reads and accepts the records of a topic.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. Required.' },
     { name: 'group', value: 'id', help: 'The share group; perf-share-consumer by default.' },
     { name: 'threads', value: 'count', help: 'How many consumers share the work; 1 by default.' },
@@ -34,13 +35,9 @@ const program: OptionProgram = {
   ],
 };
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseSharePerfOptions(
-  parameters: readonly string[],
-  say: (line: string) => void,
-): SharePerfOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseSharePerfOptions(parameters: readonly string[], say: (line: string) => void): SharePerfOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   requireOptions(parsed, 'topic', 'bootstrap-server');
   requireOneOf(parsed, 'messages', 'num-records');
   const { properties, ...measure } = measureOf(parsed, say);

@@ -1,6 +1,7 @@
 /** The command line of `kafka-e2e-latency.sh`. */
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { fileAndValues, type PropertyValues } from '../kit/property-values.ts';
@@ -23,7 +24,7 @@ export interface LatencyOptions {
 const program: OptionProgram = {
   summary: 'Write records one by one, and measure how long each takes to be read.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic; it is created if it does not exist. Required.' },
     { name: 'num-records', value: 'count', help: 'How many records to write. Required.' },
     { name: 'producer-acks', value: 'acks', help: 'all or 1: what a record waits for. Required.' },
@@ -64,13 +65,9 @@ function withNames(parameters: readonly string[], say: (line: string) => void): 
   return parameters.flatMap((word, index) => [`--${positional[index]}`, word]);
 }
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseLatencyOptions(
-  parameters: readonly string[],
-  say: (line: string) => void,
-): LatencyOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseLatencyOptions(parameters: readonly string[], say: (line: string) => void): LatencyOptions {
   const parsed = parseOptionProgram(program, withNames(parameters, say));
-  if (typeof parsed === 'string') return parsed;
   requireOptions(parsed, ...required);
   const acks = parsed.value('producer-acks')!;
   if (acks !== 'all' && acks !== '1') {

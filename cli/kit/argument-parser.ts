@@ -3,7 +3,7 @@
  * kafka-features ...): subcommands, `-h`, required arguments, and errors that begin with the usage.
  */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { UsageError } from './command-error.ts';
+import { TextRequested, UsageError } from './command-error.ts';
 import { kafkaVersion } from './option-program.ts';
 
 export interface Argument {
@@ -67,19 +67,16 @@ export interface Parsed<Name extends string> {
   readonly arguments: Arguments;
 }
 
-/** The parsed command line, or the help text if the user asked for it. Throws UsageError. */
-export function parseProgram<Name extends string>(
-  program: Program<Name>,
-  parameters: readonly string[],
-): Parsed<Name> | string {
-  if (asksForVersion(parameters)) return kafkaVersion;
+/** Throws UsageError, and TextRequested for `--help` and `--version`. */
+export function parseProgram<Name extends string>(program: Program<Name>, parameters: readonly string[]): Parsed<Name> {
+  if (asksForVersion(parameters)) throw new TextRequested(kafkaVersion);
   const names = Object.keys(program.commands) as Name[];
   const usage = `usage: ${[program.name, '[-h]', ...words(program.common ?? [])].join(' ')} {${names.join(',')}} ...`;
   const refuse = (why: string) => new UsageError(usage, `${program.name}: error: ${why}`);
   const at = commandIndex(program.common ?? [], parameters);
   const first = parameters[at];
   if (parameters.slice(0, at).some(asksForHelp) || (first !== undefined && asksForHelp(first))) {
-    return programHelp(program, usage);
+    throw new TextRequested(programHelp(program, usage));
   }
   if (first === undefined) throw refuse('too few arguments');
   const command = names.find((name) => name === first);
@@ -93,8 +90,7 @@ export function parseProgram<Name extends string>(
     exclusive: [...(program.exclusive ?? []), ...(own.exclusive ?? [])],
   };
   const rest = [...parameters.slice(0, at), ...parameters.slice(at + 1)];
-  const parsed = parseArguments(program.name, all, rest, command);
-  return typeof parsed === 'string' ? parsed : { command, arguments: parsed };
+  return { command, arguments: parseArguments(program.name, all, rest, command) };
 }
 
 /** Apache Kafka's commands of this kind refuse it; the others have it. */
@@ -112,17 +108,14 @@ function commandIndex(common: readonly Argument[], parameters: readonly string[]
   return index;
 }
 
-/**
- * For a command without subcommands, or for what follows one: the arguments, or the help text if the user asked for it.
- * Throws UsageError.
- */
+/** For a command without subcommands, or for what follows one. Throws as `parseProgram` does. */
 export function parseArguments(
   program: string,
   { summary, arguments: known, exclusive = [], words: positional }: Subcommand,
   parameters: readonly string[],
   subcommand?: string,
-): Arguments | string {
-  if (subcommand === undefined && asksForVersion(parameters)) return kafkaVersion;
+): Arguments {
+  if (subcommand === undefined && asksForVersion(parameters)) throw new TextRequested(kafkaVersion);
   const behind = positional === undefined ? [] : [positional];
   const usage = [
     'usage:',
@@ -146,7 +139,7 @@ export function parseArguments(
     throw refuse((error as Error).message);
   }
   const { values, positionals } = parsed;
-  if (values.help === true) return argumentsHelp(usage.join(' '), summary, known);
+  if (values.help === true) throw new TextRequested(argumentsHelp(usage.join(' '), summary, known));
   const label = (name: string) => flagsOf(known.find((each) => each.name === name)!).join('/');
   for (const { names, required } of exclusive) {
     const both = names.filter((name) => values[name] !== undefined);

@@ -15,3 +15,8 @@ export class UsageError extends CommandError {
     this.usage = usage;
   }
 }
+
+/** The user asked for the help or the version. Ends a command with status 0 and this message on standard output. */
+export class TextRequested extends Error {
+  override readonly name = 'TextRequested';
+}

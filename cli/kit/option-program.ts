@@ -1,5 +1,5 @@
 /** Command lines of the commands whose options `option-parser.ts` reads: `--help`, `--version` and refusals. */
-import { CommandError } from './command-error.ts';
+import { CommandError, TextRequested } from './command-error.ts';
 import { type Option, OptionError, optionsHelp, type ParsedOptions, parseOptions } from './option-parser.ts';
 
 /** The release of Apache Kafka whose commands ours match; `--version` prints it. */
@@ -17,17 +17,15 @@ const common: readonly Option[] = [
 ];
 
 /**
- * The parsed options, or the version if the user asked for it: a text for standard output. Throws CommandError, with the
- * help text for `--help` and for a command line without any words: Apache Kafka's commands end with status 1 there too.
+ * Throws TextRequested for `--version`. Throws CommandError, with the help text for `--help` and for a command line
+ * without any words: Apache Kafka's commands end with status 1 there too.
  */
-export function parseOptionProgram(
-  { summary, options }: OptionProgram,
-  parameters: readonly string[],
-): ParsedOptions | string {
+export function parseOptionProgram({ summary, options }: OptionProgram, parameters: readonly string[]): ParsedOptions {
   const known = [...options, ...common];
   const parsed = parseOptions(known, parameters);
   if (parameters.length === 0 || parsed.has('help')) throw new CommandError(`${summary}\n${optionsHelp(known)}`);
-  return parsed.has('version') ? kafkaVersion : parsed;
+  if (parsed.has('version')) throw new TextRequested(kafkaVersion);
+  return parsed;
 }
 
 /**

@@ -1,12 +1,16 @@
 import type { Writable } from 'node:stream';
 import type { Command, Streams } from './command.ts';
-import { CommandError, UsageError } from './command-error.ts';
+import { CommandError, TextRequested, UsageError } from './command-error.ts';
 
-/** Runs a command to its end. Its result is the exit status, or 1 if it throws CommandError. */
+/** Runs a command to its end and returns its exit status: 1 if it throws CommandError, 0 if TextRequested. */
 export async function runCommand(command: Command, parameters: readonly string[], streams: Streams): Promise<number> {
   try {
     return await command(parameters, streams);
   } catch (error) {
+    if (error instanceof TextRequested) {
+      streams.stdout.write(`${error.message}\n`);
+      return 0;
+    }
     if (!(error instanceof CommandError)) throw error;
     if (error instanceof UsageError) streams.stderr.write(`${error.usage}\n`);
     streams.stderr.write(`${error.message}\n`);

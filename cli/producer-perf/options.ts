@@ -100,10 +100,9 @@ function positive(given: Arguments, name: string): number | undefined {
   throw refuse(`--${name} should be greater than zero.`);
 }
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parsePerfOptions(parameters: readonly string[], say: (line: string) => void): PerfOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parsePerfOptions(parameters: readonly string[], say: (line: string) => void): PerfOptions {
   const given = parseArguments(programName, command, parameters);
-  if (typeof given === 'string') return given;
   const recordCount = positive(given, 'num-records')!;
   const warmupCount = Math.max(0, integer(given, 'warmup-records') ?? 0);
   if (warmupCount >= recordCount) {

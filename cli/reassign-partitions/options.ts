@@ -1,4 +1,5 @@
 /** The command line of `kafka-reassign-partitions.sh`. */
+import { bootstrapServer, commandConfig } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../kit/option-program.ts';
 
@@ -8,9 +9,9 @@ export type ReassignmentAction = (typeof actions)[number];
 export const program: OptionProgram = {
   summary: 'Move partitions to other brokers or log directories.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas.' },
+    bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, in place of brokers.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    commandConfig,
     { name: 'generate', help: 'Propose a plan that spreads the partitions of topics over brokers. Nothing is moved.' },
     { name: 'execute', help: 'Begin to move partitions as a plan says.' },
     { name: 'verify', help: 'Show how far the moves of a plan are, and end the throttles once all are complete.' },

@@ -2,6 +2,7 @@
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
+import type { Say } from '../kit/say.ts';
 import { findTopics, replicasIn } from './current-places.ts';
 import {
   type DirectoryMove,
@@ -14,8 +15,6 @@ import { beginMoves } from './execute.ts';
 import { PlainError } from './plain-error.ts';
 import type { PlacedPartition } from './plan.ts';
 import { endThrottles } from './throttles.ts';
-
-type Say = (line: string) => void;
 
 /** Throws KafkaError. */
 export async function verify(

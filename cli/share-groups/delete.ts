@@ -4,9 +4,9 @@ import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { deleteGroup } from '../../client/groups.ts';
 import { deleteShareGroupOffsets } from '../../client/share-groups.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { exceptionText } from '../kit/exception-text.ts';
+import type { Output } from '../kit/say.ts';
 import { groupStates } from './describe.ts';
 
 /** Brokers delete groups of any type by the same request, so the type is looked at first. */

@@ -2,10 +2,10 @@
 import type { Client } from '../../client/client.ts';
 import type { GroupDescription } from '../../client/groups.ts';
 import { describeShareGroup, type ShareOffset, shareGroupOffsets } from '../../client/share-groups.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import { assignmentText } from '../consumer-groups/members-table.ts';
 import { absent, columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 
 /** A title, the least width, and the cell of a row. A column that is too narrow for a cell grows if `grows` says so. */
 export type Column<Row> = readonly [

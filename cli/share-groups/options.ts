@@ -1,4 +1,5 @@
 /** The command line of `kafka-share-groups.sh`. */
+import { commandConfig, requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
 
@@ -9,7 +10,7 @@ const scenarios = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-c
 const program: OptionProgram = {
   summary: 'List, describe and delete share groups, and change where they begin.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'list', help: 'List the share groups.' },
     { name: 'describe', help: 'Show start offsets and lag of groups, or what --members or --state asks for.' },
     { name: 'delete', help: 'Delete share groups that have no members.' },
@@ -41,7 +42,7 @@ const program: OptionProgram = {
     { name: 'to-datetime', value: 'time', help: 'Begin at the first record since YYYY-MM-DDThh:mm:ss.sss.' },
     { name: 'from-file', value: 'file', help: 'Begin at the offsets in a CSV file, as --export prints them.' },
     { name: 'timeout', value: 'ms', help: 'How long a call may take; 30000 by default.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    commandConfig,
   ],
 };
 
@@ -50,10 +51,9 @@ export interface ShareGroupsOptions {
   readonly parsed: ParsedOptions;
 }
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseShareGroupsOptions(parameters: readonly string[]): ShareGroupsOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseShareGroupsOptions(parameters: readonly string[]): ShareGroupsOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   refuseUnavailable(parsed);
   requireOptions(parsed, 'bootstrap-server');
   if (parsed.has('describe')) checkDescribe(parsed);

@@ -5,7 +5,6 @@ import type { Client } from '../../client/client.ts';
 import type { PartitionOffset } from '../../client/delete-records.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../client/share-groups.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import { GroupCommandFailure } from '../consumer-groups/failure.ts';
 import { offsetsToCsv, readOffsetsFile } from '../consumer-groups/offsets-csv.ts';
 import { showPlans } from '../consumer-groups/reset.ts';
@@ -13,6 +12,7 @@ import { planReset, type ResetRequest, withinLog } from '../consumer-groups/rese
 import { partitionsToReset, requirePartitions } from '../consumer-groups/scope.ts';
 import { CommandError } from '../kit/command-error.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 
 /** Throws CommandError. */
 export async function resetShareOffsets(

@@ -82,10 +82,9 @@ const program: Program<CommandName> = {
   },
 };
 
-/** The parsed command, or the help text if the user asked for it. Throws UsageError. */
-export function parseStorageArguments(parameters: readonly string[]): StorageArguments | string {
+/** Throws UsageError and TextRequested. */
+export function parseStorageArguments(parameters: readonly string[]): StorageArguments {
   const parsed = parseProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   const { command, arguments: given } = parsed;
   return {
     command,

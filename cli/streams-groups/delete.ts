@@ -3,9 +3,9 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { deleteGroup } from '../../client/groups.ts';
 import { describeStreamsGroup } from '../../client/streams-groups.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import { exceptionText, thrownText } from '../kit/exception-text.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 import { groupStates } from '../share-groups/describe.ts';
 import { deletableTopics, deleteTopics } from './internal-topics.ts';
 

@@ -4,8 +4,8 @@ import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { findCoordinator, groupOffsets } from '../../client/groups.ts';
 import { describeStreamsGroup, partitionsOfTasks } from '../../client/streams-groups.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 import { type Column, tableOf } from '../share-groups/describe.ts';
 import { topologyText } from './topology-text.ts';
 

@@ -8,7 +8,6 @@ import type { CommittedOffset } from '../../client/group-member.ts';
 import { groupOffsets, setGroupOffsets } from '../../client/groups.ts';
 import { describeStreamsGroup, inputTopicsOf } from '../../client/streams-groups.ts';
 import { deleteOffsets } from '../consumer-groups/delete.ts';
-import type { Output } from '../consumer-groups/describe.ts';
 import { type GroupPlans, offsetsToCsv, readOffsetsFile } from '../consumer-groups/offsets-csv.ts';
 import { fromPlans } from '../consumer-groups/reset.ts';
 import { planReset } from '../consumer-groups/reset-plan.ts';
@@ -16,6 +15,7 @@ import { partitionsToReset, requirePartitions } from '../consumer-groups/scope.t
 import { tableRow } from '../consumer-groups/table.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
+import type { Output } from '../kit/say.ts';
 import { deletableTopics, deleteTopics } from './internal-topics.ts';
 
 async function inputOffsets(client: Client, group: DescribedGroup): Promise<CommittedOffset[]> {

@@ -1,5 +1,6 @@
 /** The command line of `kafka-streams-groups.sh`. */
 import { resetScenarios, scenarioOptions } from '../consumer-groups/options.ts';
+import { commandConfig, requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
 import { checkDescribe, refusal, refuseUnavailable, requireAny } from '../share-groups/options.ts';
@@ -11,7 +12,7 @@ const groups = ['group', 'all-groups'];
 const program: OptionProgram = {
   summary: 'List, describe and delete streams groups, and change their offsets.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
+    requiredBootstrapServer,
     { name: 'list', help: 'List the streams groups.' },
     { name: 'describe', help: 'Show the lag of groups, or what --members, --state or --topology asks for.' },
     { name: 'delete', help: 'Delete streams groups that have no members.' },
@@ -45,7 +46,7 @@ const program: OptionProgram = {
     { name: 'verbose', help: 'With --describe: offsets, epochs and targets too.' },
     ...scenarioOptions,
     { name: 'timeout', value: 'ms', help: 'How long a call may take; 30000 by default.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    commandConfig,
   ],
 };
 
@@ -54,10 +55,9 @@ export interface StreamsGroupsOptions {
   readonly parsed: ParsedOptions;
 }
 
-/** A text is for standard output, and the end. Throws CommandError. */
-export function parseStreamsGroupsOptions(parameters: readonly string[]): StreamsGroupsOptions | string {
+/** Throws CommandError and TextRequested. */
+export function parseStreamsGroupsOptions(parameters: readonly string[]): StreamsGroupsOptions {
   const parsed = parseOptionProgram(program, parameters);
-  if (typeof parsed === 'string') return parsed;
   refuseUnavailable(parsed, ['topology']);
   requireOptions(parsed, 'bootstrap-server');
   const hasTopics = parsed.has('input-topic') || parsed.has('all-input-topics');

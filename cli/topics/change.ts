@@ -7,14 +7,13 @@ import { KafkaError, refuseError } from '../../client/errors.ts';
 import { CommandError } from '../kit/command-error.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
 import { repeated } from '../kit/repeated.ts';
+import type { Say } from '../kit/say.ts';
 import { matchingTopics } from './matching-topics.ts';
 
 /** How long a broker may wait until a change is carried out. */
 const waitMs = 30_000;
 const highestReplicationFactor = 32_767;
 const controller = { controller: true } as const;
-
-type Say = (line: string) => void;
 
 /** Throws CommandError or KafkaError. */
 export async function createTopic(client: Client, options: ParsedOptions, say: Say): Promise<void> {

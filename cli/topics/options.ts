@@ -1,5 +1,6 @@
 /** The command line of `kafka-topics.sh`. */
 import { CommandError } from '../kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../kit/option-parser.ts';
 import type { OptionProgram } from '../kit/option-program.ts';
 import { requireOneAction } from '../kit/option-program.ts';
@@ -10,8 +11,8 @@ export type TopicAction = (typeof actions)[number];
 export const program: OptionProgram = {
   summary: 'Create, delete, describe and list topics, and add partitions to them.',
   options: [
-    { name: 'bootstrap-server', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the client.' },
+    requiredBootstrapServer,
+    commandConfig,
     { name: 'list', help: 'List the names of topics.' },
     { name: 'create', help: 'Create a topic.' },
     { name: 'delete', help: 'Delete topics.' },

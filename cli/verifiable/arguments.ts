@@ -56,12 +56,12 @@ export class VerifiableArguments {
   }
 }
 
-/** A text is for standard output, and the end. Throws UsageError. */
+/** Throws UsageError and TextRequested. */
 export function parseVerifiable(
   program: VerifiableProgram,
   parameters: readonly string[],
   warn: (line: string) => void,
-): VerifiableArguments | string {
+): VerifiableArguments {
   const known: readonly Argument[] = [
     {
       name: 'bootstrap-server',
@@ -74,5 +74,5 @@ export function parseVerifiable(
     { name: program.oldConfig, value: 'FILE', help: 'The older name of --command-config.' },
   ];
   const parsed = parseArguments(program.name, { summary: program.summary, arguments: known }, parameters);
-  return typeof parsed === 'string' ? parsed : new VerifiableArguments(program, parsed, warn);
+  return new VerifiableArguments(program, parsed, warn);
 }

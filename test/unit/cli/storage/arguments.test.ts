@@ -17,7 +17,6 @@ test('flags are taken in their long and short forms', () => {
     '--no-initial-controllers',
   ]);
   assert.deepEqual(short, long);
-  assert.ok(typeof short === 'object');
   assert.deepEqual(short.features, ['a=1', 'b=2']);
   assert.equal(short.standalone, false);
 });
@@ -43,5 +42,8 @@ test('command lines that make no sense are refused with their usage', () => {
       args.join(' '),
     );
   }
-  assert.match(String(parseStorageArguments(['format', '-h'])), /--initial-controllers/);
+  assert.throws(() => parseStorageArguments(['format', '-h']), {
+    name: 'TextRequested',
+    message: /--initial-controllers/,
+  });
 });

@@ -1,0 +1,21 @@
+/** The options that tell a command where to connect, and how. Both kinds of command lines take them. */
+import type { Servers } from './connect.ts';
+
+export const bootstrapServer = {
+  name: 'bootstrap-server',
+  value: 'host:port',
+  help: 'Brokers to connect to, separated by commas.',
+} as const;
+
+export const requiredBootstrapServer = { ...bootstrapServer, help: `${bootstrapServer.help} Required.` } as const;
+
+export const commandConfig = {
+  name: 'command-config',
+  value: 'file',
+  help: 'Properties file with settings of the client.',
+} as const;
+
+/** Throws OptionError for an option that is given twice. */
+export function serversOf(given: { value(name: string): string | undefined }): Servers {
+  return { bootstrap: given.value('bootstrap-server'), bootstrapControllers: given.value('bootstrap-controller') };
+}

@@ -1,4 +1,5 @@
 import type { Uuid } from '../base/brands.ts';
+import { maxDirectoryNameLength } from '../base/directory-names.ts';
 import { uuidHex } from '../protocol/uuid.ts';
 
 /** Names of the files of a partition's log (Kafka's layout). */
@@ -48,9 +49,6 @@ export function partitionDirectoryName(topic: string, partition: number): string
   return `${topic}-${partition}`;
 }
 
-/** Kafka shortens the topic so that the name with its 32 hex digits stays within the 255 bytes of a file name. */
-const maxDirectoryNameLength = 255;
-
 /** `topic-N.<uuid>-delete`, to which a directory is renamed before its files are removed. `uuidHex` has 32 digits. */
 export function deletedDirectoryName(topic: string, partition: number, uuidHex: string): string {
   const suffix = `-${partition}.${uuidHex}-delete`;
@@ -69,13 +67,6 @@ export function strayDirectoryName(topic: string, partition: number, uuidHex: st
  */
 export function futureDirectoryName(topic: string, partition: number, topicId: Uuid): string {
   return `${topic}-${partition}.${uuidHex(topicId)}-future`;
-}
-
-/**
- * Whether the future directory's name is too long for a file system: unlike others it is not shortened (KAFKA-4893).
- */
-export function isTooLongForFuture(topic: string, partition: number): boolean {
-  return `${topic}-${partition}.-future`.length + 32 > maxDirectoryNameLength;
 }
 
 export type DirectoryKind = 'partition' | 'deleted' | 'future' | 'stray' | 'other';

@@ -1,4 +1,5 @@
-import { isTooLongForFuture, partitionDirectoryName } from '../log/file-names.ts';
+import { isTooLongForFuture } from '../base/directory-names.ts';
+import { partitionDirectoryName } from '../log/file-names.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Partition } from './partition.ts';
 import type { ShardReplicas } from './shard-replicas.ts';

@@ -1,3 +1,4 @@
+import { isTooLongForFuture } from '../../base/directory-names.ts';
 import { shardOf, topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/alter-replica-log-dirs-request.js';
@@ -8,7 +9,7 @@ import type { AlterLogDirAnswer, AlterLogDirItem } from '../partition-questions.
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
 
-const { LOG_DIR_NOT_FOUND, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION } = errorCode;
+const { INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION } = errorCode;
 
 /**
  * AlterReplicaLogDirs, versions 1 and 2 (KIP-113): moves replicas of this node to others of its log directories. A move
@@ -33,7 +34,8 @@ export function handleAlterReplicaLogDirs(
     for (const [partition, path] of paths) {
       const directory = indexOf.get(path);
       if (directory === undefined || partition < 0) {
-        codes.set(partition, directory === undefined ? LOG_DIR_NOT_FOUND : UNKNOWN_TOPIC_OR_PARTITION);
+        const code = directory === undefined ? LOG_DIR_NOT_FOUND : UNKNOWN_TOPIC_OR_PARTITION;
+        codes.set(partition, isTooLongForFuture(topic, partition) ? INVALID_TOPIC_EXCEPTION : code);
         continue;
       }
       // This reserves its place in the answer.

@@ -78,6 +78,14 @@ test('a partition that no topic can have is not looked for', async () => {
   assert.equal(broker.questions.length, 0);
 });
 
+test('a name that is too long for a move is refused before the directory is looked at', async () => {
+  const broker = new FakeBroker();
+  broker.directories = [directory('/one')];
+  const name = 'x'.repeat(249);
+  const found = await alter(broker, [['/nowhere', { [name]: [0] }]]);
+  assert.deepEqual(found, [`${name}-0 ${errorCode.INVALID_TOPIC_EXCEPTION}`]);
+});
+
 test('what fails once the directories are known costs the request, and not the shard', async () => {
   const broker = new FakeBroker({ answer: () => assert.fail('for the test') });
   broker.directories = [directory('/one')];

@@ -1,3 +1,4 @@
+import { ReasonedError } from '../engine/base/reasoned-error.ts';
 import { errorMessage, errorName, isRetriable } from '../engine/protocol/errors.ts';
 
 /** A broker answered with an error code. */
@@ -31,14 +32,8 @@ export class KafkaError extends Error {
 export type NoAnswerReason = 'unreachable' | 'insecure' | 'disconnected' | 'timeout' | 'malformed' | 'closed';
 
 /** No usable answer came. */
-export class NoAnswer extends Error {
+export class NoAnswer extends ReasonedError<NoAnswerReason> {
   override readonly name = 'NoAnswer';
-  readonly reason: NoAnswerReason;
-
-  constructor(reason: NoAnswerReason, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.reason = reason;
-  }
 
   /** The broker is away or slow, so a request that may be repeated can succeed later. */
   get isCutOff(): boolean {

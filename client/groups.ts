@@ -2,7 +2,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { PastRebalance } from '../engine/protocol/group-calls.ts';
-import { historyQuestion, readHistory } from '../engine/protocol/rebalance-history.ts';
+import { historyField } from '../engine/protocol/rebalance-history.ts';
 import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
@@ -95,7 +95,7 @@ async function describeClassicGroup(
  * older Millrace. Throws KafkaError.
  */
 export async function rebalancesOf(client: Client, group: string): Promise<readonly PastRebalance[] | null> {
-  const request = { groups: [group], unknownTaggedFields: historyQuestion };
+  const request = { groups: [group], unknownTaggedFields: historyField.question };
   const answer = await client.call(apiKey.DescribeGroups, request, { coordinatorOf: { group } });
   const {
     errorCode: code = errorCode.UNKNOWN_SERVER_ERROR,
@@ -103,7 +103,7 @@ export async function rebalancesOf(client: Client, group: string): Promise<reado
     unknownTaggedFields = [],
   } = answer.groups[0] ?? {};
   if (code !== errorCode.GROUP_ID_NOT_FOUND) refuseError(code, `group ${group}`, errorMessage);
-  return readHistory(unknownTaggedFields);
+  return historyField.read(unknownTaggedFields);
 }
 
 export async function findCoordinator(client: Client, group: string): Promise<GroupDescription['coordinator']> {

@@ -5,9 +5,9 @@ import {
   type BrokerLoad,
   type ClientTraffic,
   type GroupTotals,
+  loadField,
   loadQuestion,
   type PartitionTraffic,
-  readLoadField,
   type ShardLoad,
   type Traffic,
 } from '../engine/protocol/load-report.ts';
@@ -35,7 +35,7 @@ export async function readLoad(
   const request = { topics: [], unknownTaggedFields: loadQuestion(withGroups) };
   const answer = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
   refuseError(answer.errorCode, `the load of broker ${node}`);
-  return readLoadField(answer.unknownTaggedFields);
+  return loadField.read(answer.unknownTaggedFields);
 }
 
 /** Reads the load of brokers twice, `overMs` apart. Null for a broker that does not tell it. */

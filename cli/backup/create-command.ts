@@ -5,13 +5,15 @@ import type { Command } from 'commander';
 import { StoreError } from '../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../engine/base/segment-store.ts';
 import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
+import { countText } from '../kit/count-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
 import { Progress } from '../millrace/progress.ts';
 import { BackupMetrics } from './backup-metrics.ts';
 import { type Created, type CreateOptions, createBackup } from './create.ts';
-import { bytesText, counted, type Properties, withPlace } from './open-place.ts';
+import { bytesText, type Properties, withPlace } from './open-place.ts';
 import type { BackupPlace } from './place.ts';
 
 /** For a daily job, with some time to spare. */
@@ -93,7 +95,7 @@ async function repeat(everyMs: number, once: () => Promise<void>, failed: (error
 }
 
 function openTier(properties: Properties, note: (text: string) => void): SegmentStore | null {
-  const isOn = (key: string): boolean => properties.get(key)?.trim().toLowerCase() === 'true';
+  const isOn = (key: string): boolean => isTrue(properties.get(key));
   if (!isOn('remote.log.storage.system.enable')) return null;
   let tier: SegmentStore;
   try {
@@ -128,7 +130,11 @@ function summaryOf({ manifest, groupCount, fromTierBytes }: Created, seconds: nu
     const counts = { topics: topics.length, partitions, groups: groupCount, sizeBytes, addedBytes, fromTierBytes };
     return JSON.stringify({ id, time: new Date(manifest.takenAtMs), ...counts, seconds, warnings });
   }
-  const counts = [counted(topics.length, 'topic'), counted(partitions, 'partition'), counted(groupCount, 'group')];
+  const counts = [
+    countText(topics.length, 'topic'),
+    countText(partitions, 'partition'),
+    countText(groupCount, 'group'),
+  ];
   const ofTier = fromTierBytes > 0 ? `, ${bytesText(fromTierBytes)} of it from tiered storage` : '';
   const work = `Copied ${bytesText(addedBytes)} in ${seconds.toFixed(1)} s${ofTier}.`;
   return `Backup ${id}: ${counts.join(', ')}, ${bytesText(sizeBytes)}. ${work}`;

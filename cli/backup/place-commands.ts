@@ -1,13 +1,14 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
 import { isReadOnlyError } from '../../engine/base/object-store.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { countText } from '../kit/count-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable, type Row } from '../millrace/context.ts';
 import { Progress } from '../millrace/progress.ts';
 import { DamagedBackup } from './documents.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import { bytesText, counted, withPlace } from './open-place.ts';
+import { bytesText, withPlace } from './open-place.ts';
 import { type BackupPlace, folders } from './place.ts';
 import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
@@ -98,8 +99,8 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
       rows.push({ id: each, segments: segmentCount, sizeBytes, faults });
       if (faults.length > 0) context.status = 1;
       if (flags.format === 'json') continue;
-      const sound = `is sound: ${counted(segmentCount, 'segment')}, ${bytesText(sizeBytes)}`;
-      context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${counted(faults.length, 'fault')}`}`);
+      const sound = `is sound: ${countText(segmentCount, 'segment')}, ${bytesText(sizeBytes)}`;
+      context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${countText(faults.length, 'fault')}`}`);
       for (const fault of faults.slice(0, mostFaultsShown)) context.say(`  ${printable(fault)}`);
     }
     if (flags.format === 'json') context.print(rows, 'json');
@@ -131,7 +132,7 @@ export function prune(flags: PlaceFlags, context: Context): Promise<void> {
     const verb = isDryRun ? 'Would remove' : 'Removed';
     for (const id of pruned.removed) context.say(`${verb} backup ${id}`);
     for (const id of pruned.pinned) context.say(`Backup ${id} stays, because a restored cluster reads it`);
-    const freed = `${counted(pruned.objectCount, 'unused object')}, ${bytesText(pruned.sizeBytes)}`;
-    context.say(`${verb} ${counted(pruned.removed.length, 'backup')} and ${freed}; ${pruned.keptCount} kept.`);
+    const freed = `${countText(pruned.objectCount, 'unused object')}, ${bytesText(pruned.sizeBytes)}`;
+    context.say(`${verb} ${countText(pruned.removed.length, 'backup')} and ${freed}; ${pruned.keptCount} kept.`);
   });
 }

@@ -1,5 +1,6 @@
 /** Plans in words. */
 import { partitionName } from '../../client/ask-leaders.ts';
+import { countText } from '../kit/count-text.ts';
 import {
   type BalancePlan,
   copiedBytes,
@@ -26,10 +27,6 @@ export function timeText(ms: number): string {
   const seconds = Math.ceil(ms / 1000);
   if (seconds < 120) return `${seconds} s`;
   return seconds < 7200 ? `${Math.ceil(seconds / 60)} min` : `${(seconds / 3600).toFixed(1)} h`;
-}
-
-export function countText(count: number, noun: string): string {
-  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** The first few, and how many more there are. */

@@ -1,9 +1,10 @@
 /** Carries out moves, batch by batch, and watches the cluster meanwhile. All that it has to remember is in the cluster. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { countText } from '../kit/count-text.ts';
 import { batchesOf, batchOf, liveBytesPerSecond, type MoveBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
-import { countText, moveSentence, namesText, sizeText, timeText } from './explain.ts';
+import { moveSentence, namesText, sizeText, timeText } from './explain.ts';
 import { gainers, isSameOrder, type PlannedMove, sumOf } from './model.ts';
 import type { ClusterGlance, MovableCluster } from './movable-cluster.ts';
 import { sufferingIn } from './suffering.ts';

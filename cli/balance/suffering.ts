@@ -1,5 +1,6 @@
 /** Tells from what any client can see whether clients are worse off than at the start of a run. */
-import { countText, namesText } from './explain.ts';
+import { countText } from '../kit/count-text.ts';
+import { namesText } from './explain.ts';
 import type { ClusterGlance } from './movable-cluster.ts';
 
 /** Null if they are not. */

@@ -1,5 +1,6 @@
 /** Lines as Apache Kafka's DefaultMessageFormatter writes them, with its properties. */
 import type { ReadRecord } from '../../client/read-records.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import type { PropertyValues } from '../kit/property-values.ts';
 import { type Deserializer, deserializerOf } from './deserializers.ts';
 
@@ -71,5 +72,5 @@ function columnsOf(properties: PropertyValues): Column[] {
 }
 
 function isPrinted(properties: PropertyValues, name: string): boolean {
-  return (properties.get(name) ?? String(name === 'print.value')).trim().toLowerCase() === 'true';
+  return isTrue(properties.get(name) ?? String(name === 'print.value'));
 }

@@ -1,5 +1,6 @@
 /** Makes records of lines, with the properties of Apache Kafka's LineMessageReader. Lines are latin1: see LineSplitter. */
 import type { ProducerRecord } from '../../client/producer.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import { CommandError } from '../kit/command-error.ts';
 import type { PropertyValues } from '../kit/property-values.ts';
 
@@ -23,7 +24,7 @@ const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 /** Throws CommandError for separators that cannot be told apart. */
 export function lineFormat(properties: PropertyValues): LineFormat {
-  const isTrue = (key: string): boolean => properties.get(key)?.trim().toLowerCase() === 'true';
+  const isOn = (key: string): boolean => isTrue(properties.get(key));
   const separators = {
     'key.separator': properties.get('key.separator') ?? '\t',
     'headers.delimiter': properties.get('headers.delimiter') ?? '\t',
@@ -36,9 +37,9 @@ export function lineFormat(properties: PropertyValues): LineFormat {
   }
   const nullMarker = separators['null.marker'];
   return {
-    parsesKey: isTrue('parse.key'),
-    parsesHeaders: isTrue('parse.headers'),
-    ignoresErrors: isTrue('ignore.error'),
+    parsesKey: isOn('parse.key'),
+    parsesHeaders: isOn('parse.headers'),
+    ignoresErrors: isOn('ignore.error'),
     keySeparator: latin1(separators['key.separator']),
     headersDelimiter: latin1(separators['headers.delimiter']),
     headersSeparator: expressionOf(separators['headers.separator']),

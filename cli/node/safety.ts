@@ -1,8 +1,9 @@
 /** Whether a node can stop without clients losing anything, and whether it is whole again. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import { lostVoters, type QuorumMember } from '../../client/quorum.ts';
-import { countText, namesText } from '../balance/explain.ts';
+import { namesText } from '../balance/explain.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
+import { countText } from '../kit/count-text.ts';
 
 /** A controller that lacks no more records of the metadata log has them in a moment. */
 const caughtUpRecords = 100;

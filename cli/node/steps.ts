@@ -3,9 +3,9 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { type QuorumMember, quorumRequest } from '../../client/quorum.ts';
-import { countText } from '../balance/explain.ts';
 import { type ClusterSurvey, readMinimums } from '../balance/survey.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { countText } from '../kit/count-text.ts';
 import type { NodeWork } from './node-work.ts';
 import { behindOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
 

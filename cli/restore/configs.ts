@@ -1,5 +1,6 @@
 /** The configuration of a restored topic: the backup's, fitted to the cluster. Pure. */
 import { restoreKey } from '../../engine/base/restore.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import type { TopicEntry } from '../backup/manifest.ts';
 import { timeText } from './time.ts';
 
@@ -28,7 +29,7 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean)
       notes.push(`min.insync.replicas is lowered to ${replicationFactor}`);
     }
   }
-  if (!hasTier && configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true') {
+  if (!hasTier && isTrue(configs.get('remote.storage.enable'))) {
     notes.push('the cluster has no tiered storage, so all records go to its disks');
   }
   for (const key of configs.keys()) {
@@ -36,7 +37,7 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean)
     if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
   }
   // Without copying, local limits must equal the topic's, and those change during a restore. By default they do.
-  if (configs.get('remote.log.copy.disable')?.trim().toLowerCase() === 'true') {
+  if (isTrue(configs.get('remote.log.copy.disable'))) {
     for (const key of ['local.retention.ms', 'local.retention.bytes']) configs.delete(key);
   }
   return { replicationFactor, configs, notes };

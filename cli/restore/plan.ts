@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { zeroUuid } from '../../engine/base/brands.ts';
 import { restoreEpochStep } from '../../engine/base/restore.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import type { RestoredTopic } from '../../engine/protocol/restore-fields.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { Manifest, SegmentEntry } from '../backup/manifest.ts';
@@ -264,7 +265,7 @@ function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<s
   if (manifest.clusterId === target.clusterId || [...target.topics.values()].includes('')) {
     return 'the cluster is not new, and may still have replicas or state of a topic with the old one';
   }
-  const isTiered = configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
+  const isTiered = isTrue(configs.get('remote.storage.enable'));
   return isTiered ? 'the bucket may still have segments of the old topic under the old one' : null;
 }
 

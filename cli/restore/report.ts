@@ -1,5 +1,6 @@
 /** What a restore prints: its plan first, and a summary at the end. */
-import { bytesText, counted } from '../backup/open-place.ts';
+import { bytesText } from '../backup/open-place.ts';
+import { countText } from '../kit/count-text.ts';
 import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
 import type { RestoreOutcome } from './carry-out.ts';
 import { contentsOf, type PlannedTopic, type RestorePlan } from './plan.ts';
@@ -72,6 +73,6 @@ function countsOf({ groups, access }: RestorePlan) {
 
 function contentsText(plan: RestorePlan): string {
   const others = Object.entries(countsOf(plan)).filter(([, count]) => count > 0);
-  const texts = others.map(([name, count]) => counted(count, name.slice(0, -1)));
-  return [counted(plan.topics.length, 'topic'), ...texts].join(', ');
+  const texts = others.map(([name, count]) => countText(count, name.slice(0, -1)));
+  return [countText(plan.topics.length, 'topic'), ...texts].join(', ');
 }

@@ -1,3 +1,5 @@
+import { ReasonedError } from './reasoned-error.ts';
+
 /** Checksums and compression, passed as arguments: native on Node, otherwise in TypeScript (native-bindings/). */
 export interface Checksum {
   /**
@@ -13,15 +15,9 @@ export interface Checksum {
 export const compressionCodec = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export type CompressionCodec = (typeof compressionCodec)[keyof typeof compressionCodec];
 
-export class CompressionError extends Error {
+/** `corrupt`: the codec cannot read the bytes. `too-large`: they would inflate to more than the limit. */
+export class CompressionError extends ReasonedError<'corrupt' | 'too-large'> {
   override readonly name = 'CompressionError';
-  /** `corrupt`: the codec cannot read the bytes. `too-large`: they would inflate to more than the limit. */
-  readonly reason: 'corrupt' | 'too-large';
-
-  constructor(reason: 'corrupt' | 'too-large', message: string) {
-    super(message);
-    this.reason = reason;
-  }
 }
 
 export interface Compression {

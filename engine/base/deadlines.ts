@@ -57,6 +57,11 @@ export class Deadlines {
     return first;
   }
 
+  /** Fires all that are due, the earliest first; also those that become due by that. */
+  fireDue(nowMs: number): void {
+    for (let due = this.takeDue(nowMs); due !== undefined; due = this.takeDue(nowMs)) due.fire();
+  }
+
   #settle(deadline: Deadline): void {
     this.#rise(deadline);
     this.#sink(deadline);

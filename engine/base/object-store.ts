@@ -1,5 +1,6 @@
 // A bucket, or a directory that serves as one. The stores are in engine/buckets.
 import { joinedBytes } from './joined-bytes.ts';
+import { ReasonedError } from './reasoned-error.ts';
 
 /**
  * - `missing`: there is no such object. A bucket or directory that is not there is `refused` or `unreachable`.
@@ -21,16 +22,12 @@ export type StoreFailure =
   | 'refused'
   | 'aborted';
 
-/** Every failure of a store is one of these. An error that the caller's own body throws is passed on as it is. */
-export class StoreError extends Error {
+/**
+ * Every failure of a store is one of these. Its message names the object and the cause, and never a secret. An error
+ * that the caller's own body throws is passed on as it is.
+ */
+export class StoreError extends ReasonedError<StoreFailure> {
   override readonly name = 'StoreError';
-  readonly reason: StoreFailure;
-
-  /** `message` names the object and the cause, and never a secret. */
-  constructor(reason: StoreFailure, message: string) {
-    super(message);
-    this.reason = reason;
-  }
 }
 
 /** Whether a write failed because the store takes none, as a snapshot or with the keys of a reader. */

@@ -12,7 +12,7 @@ export interface SegmentName {
 
 /** A segment that was copied. */
 export interface StoredSegment extends SegmentName {
-  /** What `copy` or `borrow` returned. */
+  /** What `copy` returned, or where a borrowed segment's objects are. */
   readonly customMetadata: Uint8Array | null;
 }
 
@@ -74,11 +74,7 @@ export interface SegmentStore {
   segmentOf(key: string): SegmentName | null;
   /** The keys in `objects` without which the segment cannot be read. */
   keysOf(segment: StoredSegment): readonly string[];
-  /**
-   * Custom metadata with which a segment of any topic, id and partition reads the objects of `source`, and never deletes
-   * them. They lie in the same bucket or directory under `prefix`, in the given layout.
-   */
-  borrow(source: StoredSegment, prefix: string, layout: SegmentStore['layout']): Uint8Array;
+  /** Whether the segment reads the objects of another, which it never deletes. */
   isBorrowed(segment: StoredSegment): boolean;
 }
 

@@ -1,9 +1,8 @@
 import { groupLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
-import { errorCode } from '../protocol/errors.ts';
-import type { GroupCall, GroupReplies } from '../protocol/group-calls.ts';
+import type { GroupCall, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
 import { partitionOfGroup } from '../protocol/group-partition.ts';
-import { placeOf } from './ask-owners.ts';
+import { askMachine } from './ask-owners.ts';
 import { offsetsTopic } from './group-questions.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
@@ -12,6 +11,11 @@ import type { BrokerServices } from './services.ts';
 export function groupPartitionCount(services: BrokerServices): number {
   const topicRow = services.topics.findByNameString(offsetsTopic);
   return topicRow < 0 ? 0 : services.topics.partitionCountOf(topicRow);
+}
+
+/** The client of a request, as its group describes it. */
+export function callerOf({ clientId, identity, version }: Request): GroupCaller {
+  return { clientId: clientId ?? '', clientHost: `/${identity.host}`, version };
 }
 
 /** With code 0 there is a reply. */
@@ -25,24 +29,9 @@ export function callPartition<C extends GroupCall>(
   call: C,
   answered: GroupsAnswered<C['api']>,
 ): { cancel(): void } | undefined {
-  const guarded: typeof answered = (code, reply) => {
-    try {
-      answered(code, reply);
-    } catch (error) {
-      services.fail(request, error);
-    }
-  };
-  const place = placeOf(services, services.topics.findByNameString(offsetsTopic), partition);
-  if (typeof place === 'number') {
-    guarded(errorCode.NOT_COORDINATOR, null);
-    return undefined;
-  }
-  const { owner, row, topicGeneration } = place;
-  return services.askGroups(owner, { kind: 'groups', row, topicGeneration, call }, (answer) => {
-    // It is not known what a dead shard had recorded. The client asks again, and finds the coordinator of that time.
-    if (answer === undefined) guarded(errorCode.COORDINATOR_NOT_AVAILABLE, null);
-    else guarded(answer.errorCode, answer.reply as GroupReplies[C['api']] | null);
-  });
+  return askMachine(services, request, offsetsTopic, partition, answered, ({ owner, row, topicGeneration }, told) =>
+    services.askGroups(owner, { kind: 'groups', row, topicGeneration, call }, told),
+  );
 }
 
 /** Calls the machine of a group. */

@@ -125,3 +125,33 @@ function guarded(services: BrokerServices, request: Request, run: () => void): v
     services.fail(request, error);
   }
 }
+
+/** The answer of the shard that has a machine; undefined if the shard died. */
+type MachineTold = (answer: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
+
+/**
+ * Lets `ask` put a question to the machine of a partition of an internal topic, if this node leads it. If `answered`
+ * throws, only this request fails.
+ */
+export function askMachine<Reply, Asked>(
+  services: BrokerServices,
+  request: Request,
+  topic: string,
+  partition: number,
+  answered: (errorCode: number, reply: Reply | null) => void,
+  ask: (place: PartitionPlace, told: MachineTold) => Asked,
+): Asked | undefined {
+  const told: MachineTold = (answer) => {
+    try {
+      // It is not known what a dead shard had recorded. The client asks again, and finds the coordinator of that time.
+      if (answer === undefined) answered(errorCode.COORDINATOR_NOT_AVAILABLE, null);
+      else answered(answer.errorCode, answer.reply as Reply | null);
+    } catch (error) {
+      services.fail(request, error);
+    }
+  };
+  const place = placeOf(services, services.topics.findByNameString(topic), partition);
+  if (typeof place !== 'number') return ask(place, told);
+  told({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
+  return undefined;
+}

@@ -1,7 +1,7 @@
 import { errorCode } from '../protocol/errors.ts';
 import { partitionOfGroup } from '../protocol/group-partition.ts';
 import type { ProducerReply, TransactionCall, TransactionReplies } from '../protocol/transaction-calls.ts';
-import { placeOf } from './ask-owners.ts';
+import { askMachine } from './ask-owners.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 import { transactionTopic } from './transaction-questions.ts';
@@ -28,24 +28,9 @@ export function callTransactionPartition<C extends TransactionCall>(
   call: C,
   answered: TransactionAnswered<C['api']>,
 ): void {
-  const guarded: typeof answered = (code, reply) => {
-    try {
-      answered(code, reply);
-    } catch (error) {
-      services.fail(request, error);
-    }
-  };
-  const place = placeOf(services, services.topics.findByNameString(transactionTopic), partition);
-  if (typeof place === 'number') {
-    guarded(errorCode.NOT_COORDINATOR, null);
-    return;
-  }
-  const { owner, row, topicGeneration } = place;
-  services.askTransactions(owner, { kind: 'transactions', row, topicGeneration, call }, (answer) => {
-    // It is not known what a dead shard had recorded. The client asks again, and finds the coordinator of that time.
-    if (answer === undefined) guarded(errorCode.COORDINATOR_NOT_AVAILABLE, null);
-    else guarded(answer.errorCode, answer.reply as TransactionReplies[C['api']] | null);
-  });
+  askMachine(services, request, transactionTopic, partition, answered, ({ owner, row, topicGeneration }, told) =>
+    services.askTransactions(owner, { kind: 'transactions', row, topicGeneration, call }, told),
+  );
 }
 
 /** Calls the machine of a transactional id. An empty one is refused. */

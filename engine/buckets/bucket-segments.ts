@@ -20,7 +20,7 @@ import type {
 } from '../base/segment-store.ts';
 import { AivenReader, maxIndexBytes } from './aiven/aiven-reader.ts';
 import type { KeyRing } from './aiven/key-ring.ts';
-import { borrowedMetadata, decodeCustomMetadata } from './custom-metadata.ts';
+import { decodeCustomMetadata } from './custom-metadata.ts';
 import { checkPrefix } from './object-keys.ts';
 import { endings, mainKeyOf, parseSegmentKey, partitionKeyOf } from './segment-keys.ts';
 
@@ -89,10 +89,6 @@ export abstract class BucketSegments implements SegmentStore {
     const { layout, stem } = this.locate(segment);
     const needed = Object.values<string>(endings[layout]).filter((ending) => ending !== endings.local.transaction);
     return needed.map((ending) => stem + ending);
-  }
-
-  borrow(source: StoredSegment, prefix: string, layout: Layout): Uint8Array {
-    return borrowedMetadata(source, prefix, layout);
   }
 
   isBorrowed(segment: StoredSegment): boolean {

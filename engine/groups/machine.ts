@@ -37,23 +37,10 @@ import type {
   GroupContext,
   GroupEffect,
   GroupEvent,
+  GroupMachineOptions,
   GroupMessage,
   GroupResult,
 } from './types.ts';
-
-export interface GroupMachineOptions {
-  readonly logger: Logger;
-  readonly topics: GroupTopics;
-  /** Read again with every event that needs it, because some keys change while the broker runs. */
-  readonly config: () => GroupConfig;
-  /** A random uuid as text, for members' ids. */
-  readonly newUuid: () => string;
-  readonly newMemberId: () => string;
-  readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
-  readonly settings: (groupId: string) => GroupConfigSources;
-  /** Counts what was recorded, for metrics. */
-  readonly count: (event: GroupEvent, times: number) => void;
-}
 
 interface Appended {
   readonly records: readonly GroupRecord[];
@@ -272,10 +259,7 @@ export class GroupMachine
   /** Time has passed. */
   advance(now: Moment): void {
     this.now = now;
-    for (let due = this.deadlines.takeDue(now.monotonicMs); due !== undefined; ) {
-      due.fire();
-      due = this.deadlines.takeDue(now.monotonicMs);
-    }
+    this.deadlines.fireDue(now.monotonicMs);
   }
 
   putOff(ms: number): void {

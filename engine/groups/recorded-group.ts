@@ -6,12 +6,15 @@ export abstract class RecordedGroup {
   readonly id: string;
   /** Functions that undo changes, the last one last; null while the log is read, when nothing is undone. */
   protected journal: (() => void)[] | null = null;
+  private readonly usage: { bytes: number };
   private readonly groupsByState: Record<string, number>;
   private counted: string | null = null;
+  private bytes = 0;
 
-  /** `groupsByState`: the sums of the machine, which the group keeps up to date. */
-  constructor(id: string, groupsByState: Record<string, number>) {
+  /** `usage` and `groupsByState`: the sums of the machine, which the group keeps up to date. */
+  constructor(id: string, usage: { bytes: number }, groupsByState: Record<string, number>) {
     this.id = id;
+    this.usage = usage;
     this.groupsByState = groupsByState;
   }
 
@@ -20,8 +23,6 @@ export abstract class RecordedGroup {
   abstract readonly members: ReadonlyMap<string, unknown>;
   /** The offsets of such a topic neither expire nor can be deleted. */
   abstract isSubscribedTo(topic: string): boolean;
-  /** Takes the group's memory out of the machine's sum. */
-  protected abstract release(): void;
 
   /** Changes can be undone from here on. */
   begin(): void {
@@ -60,6 +61,26 @@ export abstract class RecordedGroup {
     if (value === undefined) map.delete(key);
     else map.set(key, value);
     this.journal?.push(() => this.put(map, key, before));
+  }
+
+  /** The same for an entry whose memory counts. */
+  protected putSized<K, V>(map: Map<K, V>, key: K, value: V | undefined, bytesOf: (value?: V) => number): void {
+    const before = map.get(key);
+    if (value === undefined) map.delete(key);
+    else map.set(key, value);
+    this.grow(bytesOf(value) - bytesOf(before));
+    this.journal?.push(() => this.putSized(map, key, before, bytesOf));
+  }
+
+  /** Adds to the group's memory, and so to the machine's sum. */
+  protected grow(bytes: number): void {
+    this.bytes += bytes;
+    this.usage.bytes += bytes;
+  }
+
+  /** Takes the group's memory out of the machine's sum. */
+  protected release(): void {
+    this.grow(-this.bytes);
   }
 
   /** Call this after the state may have changed. */

@@ -126,8 +126,23 @@ export type GroupEvent =
   | 'expiredOffsets'
   | 'deletedOffsets';
 
+export interface GroupMachineOptions {
+  readonly logger: Logger;
+  readonly topics: GroupTopics;
+  /** Read again with every event that needs it, because some keys change while the broker runs. */
+  readonly config: () => GroupConfig;
+  /** A random uuid as text, for members' ids. */
+  readonly newUuid: () => string;
+  /** An id for a member of the consumer protocol. */
+  readonly newMemberId: () => string;
+  readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
+  readonly settings: (groupId: string) => GroupConfigSources;
+  /** Counts what was recorded, for metrics. */
+  readonly count: (event: GroupEvent, times: number) => void;
+}
+
 /** What the parts of a machine share. */
-export interface GroupContext {
+export interface GroupContext extends GroupMachineOptions {
   /** Classic groups. */
   readonly groups: Map<string, ClassicGroup>;
   /** All other groups. A classic group with the same name is about to be replaced. */
@@ -136,15 +151,6 @@ export interface GroupContext {
   readonly usage: GroupUsage;
   readonly deadlines: Deadlines;
   readonly rebalances: Rebalances;
-  readonly logger: Logger;
-  readonly config: () => GroupConfig;
-  readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
-  readonly settings: (groupId: string) => GroupConfigSources;
-  readonly topics: GroupTopics;
-  readonly newUuid: () => string;
-  /** An id for a member of the consumer protocol. */
-  readonly newMemberId: () => string;
-  readonly count: (event: GroupEvent, times: number) => void;
   /** The time of the event that is being handled. */
   readonly now: Moment;
   /** The partition was read to its end, so groups also have state that is not recorded. */

@@ -1,19 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { isPortable } from '../../native-bindings/portable.ts';
+import type { ProcessFacts } from '../base/process-facts.ts';
 import { openFileLimit } from './open-files.ts';
 
-export interface ProcessNumbers {
-  readonly cpuSeconds: number;
-  readonly residentBytes: number;
-  /** Undefined if the system does not tell. */
-  readonly openFiles: number | undefined;
-  readonly mostOpenFiles: number;
-  readonly startedAtSeconds: number;
-  readonly io: ReadonlyMap<string, number>;
-}
-
 /** The system's figures for the whole process, whichever thread asks. */
-export function processNumbers(startedAtMs: number): ProcessNumbers {
+export function processNumbers(startedAtMs: number): ProcessFacts {
   const { user, system } = process.cpuUsage();
   return {
     cpuSeconds: (user + system) / 1e6,

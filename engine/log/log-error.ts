@@ -1,4 +1,5 @@
 import type { DiskError } from '../base/disk.ts';
+import { ReasonedError } from '../base/reasoned-error.ts';
 
 /**
  * Why a log could not do what it was asked, apart from failures of the disk (DiskError).
@@ -9,14 +10,8 @@ import type { DiskError } from '../base/disk.ts';
  */
 export type LogErrorReason = 'closed' | 'gone' | 'corrupt' | 'other-topic';
 
-export class LogError extends Error {
+export class LogError extends ReasonedError<LogErrorReason> {
   override readonly name = 'LogError';
-  readonly reason: LogErrorReason;
-
-  constructor(reason: LogErrorReason, detail: string) {
-    super(detail);
-    this.reason = reason;
-  }
 }
 
 export function closedError(logDirectory: string): LogError {

@@ -1,8 +1,9 @@
+import type { ProcessFacts } from '../base/process-facts.ts';
 import { histogramCell } from './cell-layout.ts';
 import { countAll, summary } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
 import { bucketCount, lowerBoundUs } from './latency-buckets.ts';
-import type { MetricsMoment, MetricsSource, ProcessFacts } from './metrics-source.ts';
+import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
 import type { Sums } from './recent.ts';
 import { sumKey } from './thread-sums.ts';
 

@@ -50,18 +50,6 @@ export interface DirectorySource {
   space(): { readonly totalBytes: number; readonly usableBytes: number } | undefined;
 }
 
-/** Figures about the process. */
-export interface ProcessFacts {
-  readonly cpuSeconds: number;
-  readonly residentBytes: number;
-  /** Undefined if the system does not tell. */
-  readonly openFiles: number | undefined;
-  readonly mostOpenFiles: number;
-  readonly startedAtSeconds: number;
-  /** The counters in /proc/self/io; empty if the system has none. */
-  readonly io: ReadonlyMap<string, number>;
-}
-
 /** The time of the scrape. */
 export interface MetricsMoment {
   /** The time on the clock that all threads share. */

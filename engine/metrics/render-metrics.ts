@@ -1,3 +1,4 @@
+import type { ProcessFacts } from '../base/process-facts.ts';
 import { collectGroups } from './collect-groups.ts';
 import { collectLag } from './collect-lag.ts';
 import { collectLogs, collectNode, collectProcess, collectTelemetry } from './collect-node.ts';
@@ -7,7 +8,7 @@ import { collectShares } from './collect-shares.ts';
 import { collectTier } from './collect-tier.ts';
 import { collectRequests, collectTopics } from './collect-traffic.ts';
 import { Exposition, type MetricFamily } from './exposition.ts';
-import type { MetricsMoment, MetricsSource, ProcessFacts } from './metrics-source.ts';
+import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
 import { sumThreads } from './thread-sums.ts';
 
 /** All metrics, from shared memory as it is now and from what shards and clients have reported. */

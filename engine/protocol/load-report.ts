@@ -1,6 +1,4 @@
-import type { UnknownTaggedField } from './types.ts';
-import { decodeUtf8 } from './utf8.ts';
-import { utf8 } from './utf8-bytes.ts';
+import { JsonField, type TaggedFields, taggedData } from './own-fields.ts';
 
 /** Bytes of records that producers sent and consumers fetched. Replication does not count. */
 export interface Traffic {
@@ -57,21 +55,13 @@ export interface BrokerLoad {
  */
 const tag = 0x4d52;
 
-export function loadQuestion(withGroups: boolean): readonly UnknownTaggedField[] {
+export function loadQuestion(withGroups: boolean): TaggedFields {
   return [{ tag, data: Uint8Array.of(Number(withGroups)) }];
 }
 
-export function readLoadQuestion(fields: readonly UnknownTaggedField[]): { readonly withGroups: boolean } | null {
-  const data = fields.find((field) => field.tag === tag)?.data;
+export function readLoadQuestion(fields: TaggedFields): { readonly withGroups: boolean } | null {
+  const data = taggedData(fields, tag);
   return data === undefined ? null : { withGroups: data[0] === 1 };
 }
 
-export function loadField(load: BrokerLoad): readonly UnknownTaggedField[] {
-  return [{ tag, data: utf8(JSON.stringify(load)) }];
-}
-
-/** Null: the broker does not tell its load. */
-export function readLoadField(fields: readonly UnknownTaggedField[]): BrokerLoad | null {
-  const data = fields.find((field) => field.tag === tag)?.data;
-  return data === undefined ? null : (JSON.parse(decodeUtf8(data, 0, data.length)) as BrokerLoad);
-}
+export const loadField = new JsonField<BrokerLoad>(tag);

@@ -1,3 +1,5 @@
+import { ReasonedError } from '../base/reasoned-error.ts';
+
 /** Why bytes could not be read as a message, or a message could not be written in the version asked for. */
 export type ProtocolErrorReason =
   /** The bytes end before the value does, or a length points past their end. */
@@ -21,14 +23,8 @@ export type ProtocolErrorReason =
   /** Bytes are left where the message should have ended. */
   | 'trailing-bytes';
 
-export class ProtocolError extends Error {
+export class ProtocolError extends ReasonedError<ProtocolErrorReason> {
   override readonly name = 'ProtocolError';
-  readonly reason: ProtocolErrorReason;
-
-  constructor(reason: ProtocolErrorReason, message: string) {
-    super(message);
-    this.reason = reason;
-  }
 }
 
 /** Called by generated code. */

@@ -3,11 +3,9 @@
  * bytes that are no such field.
  */
 import type { TopicId } from '../base/brands.ts';
+import { type TaggedFields, taggedData } from './own-fields.ts';
 import { Reader } from './reader.ts';
-import type { UnknownTaggedField } from './types.ts';
 import { Writer } from './writer.ts';
-
-type Fields = readonly UnknownTaggedField[];
 
 const tag = 0x4d52;
 
@@ -62,18 +60,18 @@ export interface RestoreAnswer {
   readonly isReplicated: boolean;
 }
 
-export function hasRestoreField(fields: Fields = []): boolean {
-  return fields.some((field) => field.tag === tag);
+export function hasRestoreField(fields: TaggedFields = []): boolean {
+  return taggedData(fields, tag) !== undefined;
 }
 
-function written(write: (writer: Writer) => void): Fields {
+function written(write: (writer: Writer) => void): TaggedFields {
   const writer = new Writer();
   write(writer);
   return [{ tag, data: writer.toBytes() }];
 }
 
-function read<Value>(fields: Fields, take: (reader: Reader) => Value): Value | null {
-  const data = fields.find((field) => field.tag === tag)?.data;
+function read<Value>(fields: TaggedFields, take: (reader: Reader) => Value): Value | null {
+  const data = taggedData(fields, tag);
   if (data === undefined) return null;
   const reader = new Reader(data);
   const value = take(reader);
@@ -81,7 +79,7 @@ function read<Value>(fields: Fields, take: (reader: Reader) => Value): Value | n
   return value;
 }
 
-export function restoredTopicField({ topicId, leaderEpoch, nextProducerId }: RestoredTopic): Fields {
+export function restoredTopicField({ topicId, leaderEpoch, nextProducerId }: RestoredTopic): TaggedFields {
   return written((writer) => {
     writer.uuid(topicId);
     writer.int32(leaderEpoch);
@@ -89,7 +87,7 @@ export function restoredTopicField({ topicId, leaderEpoch, nextProducerId }: Res
   });
 }
 
-export function readRestoredTopic(fields: Fields = []): RestoredTopic | null {
+export function readRestoredTopic(fields: TaggedFields = []): RestoredTopic | null {
   return read(fields, (reader) => ({
     topicId: reader.uuid(),
     leaderEpoch: reader.int32(),
@@ -97,7 +95,7 @@ export function readRestoredTopic(fields: Fields = []): RestoredTopic | null {
   }));
 }
 
-export function restoreStepField(step: RestoreStep): Fields {
+export function restoreStepField(step: RestoreStep): TaggedFields {
   return written((writer) => {
     writer.string(step.topic, true);
     writer.int32(step.partition);
@@ -131,7 +129,7 @@ function readTiered(reader: Reader): TieredBeginning | null {
 }
 
 /** Its bytes are copies. */
-export function readRestoreStep(fields: Fields = []): RestoreStep | null {
+export function readRestoreStep(fields: TaggedFields = []): RestoreStep | null {
   return read(fields, (reader) => ({
     topic: reader.string(true),
     partition: reader.int32(),
@@ -144,7 +142,7 @@ export function readRestoreStep(fields: Fields = []): RestoreStep | null {
   }));
 }
 
-export function restoreAnswerField({ errorCode, errorMessage, endOffset, isReplicated }: RestoreAnswer): Fields {
+export function restoreAnswerField({ errorCode, errorMessage, endOffset, isReplicated }: RestoreAnswer): TaggedFields {
   return written((writer) => {
     writer.int16(errorCode);
     writer.nullableString(errorMessage, true);
@@ -154,7 +152,7 @@ export function restoreAnswerField({ errorCode, errorMessage, endOffset, isRepli
 }
 
 /** Null: the broker does not know the field. */
-export function readRestoreAnswer(fields: Fields): RestoreAnswer | null {
+export function readRestoreAnswer(fields: TaggedFields): RestoreAnswer | null {
   return read(fields, (reader) => ({
     errorCode: reader.int16(),
     errorMessage: reader.nullableString(true),
@@ -167,7 +165,7 @@ export function restoreRefusal(errorCode: number, errorMessage: string | null = 
   return { errorCode, errorMessage, endOffset: -1, isReplicated: false };
 }
 
-export function restoredKeysField({ iterations, storedKey, serverKey }: RestoredKeys): Fields {
+export function restoredKeysField({ iterations, storedKey, serverKey }: RestoredKeys): TaggedFields {
   return written((writer) => {
     writer.int32(iterations);
     writer.bytes(storedKey, true);
@@ -175,7 +173,7 @@ export function restoredKeysField({ iterations, storedKey, serverKey }: Restored
   });
 }
 
-export function readRestoredKeys(fields: Fields = []): RestoredKeys | null {
+export function readRestoredKeys(fields: TaggedFields = []): RestoredKeys | null {
   return read(fields, (reader) => ({
     iterations: reader.int32(),
     storedKey: new Uint8Array(reader.bytes(true)),

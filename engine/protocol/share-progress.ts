@@ -1,6 +1,4 @@
-import type { UnknownTaggedField } from './types.ts';
-import { decodeUtf8 } from './utf8.ts';
-import { utf8 } from './utf8-bytes.ts';
+import { JsonField } from './own-fields.ts';
 
 /** What only the leader of a share partition knows: the records that are on their way. */
 export interface ShareProgress {
@@ -26,21 +24,6 @@ export interface ShareProgress {
 /**
  * A tagged field of ShareAcknowledge that only Millrace knows. The request asks with an empty field and needs no
  * session; each partition of the response has the answer. Other brokers refuse the request for its empty member id.
+ * A partition has no field if no member uses it, so nothing is locked.
  */
-const tag = 0x4d53;
-
-export const progressQuestion: readonly UnknownTaggedField[] = [{ tag, data: new Uint8Array(0) }];
-
-export function asksForProgress(fields: readonly UnknownTaggedField[]): boolean {
-  return fields.some((field) => field.tag === tag);
-}
-
-export function progressField(progress: ShareProgress): readonly UnknownTaggedField[] {
-  return [{ tag, data: utf8(JSON.stringify(progress)) }];
-}
-
-/** Null: no member uses the partition, so nothing is locked. */
-export function readProgress(fields: readonly UnknownTaggedField[]): ShareProgress | null {
-  const data = fields.find((field) => field.tag === tag)?.data;
-  return data === undefined ? null : (JSON.parse(decodeUtf8(data, 0, data.length)) as ShareProgress);
-}
+export const progressField = new JsonField<ShareProgress>(0x4d53);

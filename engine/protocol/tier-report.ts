@@ -1,7 +1,5 @@
 /** What the remote thread tells about itself, for metrics and for `millrace status`. */
-import type { UnknownTaggedField } from './types.ts';
-import { decodeUtf8 } from './utf8.ts';
-import { utf8 } from './utf8-bytes.ts';
+import { JsonField } from './own-fields.ts';
 
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
 
@@ -74,19 +72,4 @@ export interface TierStatus {
 export type TierAnswer = TierStatus | 'silent';
 
 /** The status travels in a tagged field of DescribeLogDirs that only Millrace knows; the request's field is empty. */
-const tag = 0x4d54;
-
-export const tierQuestion: readonly UnknownTaggedField[] = [{ tag, data: new Uint8Array(0) }];
-
-export function asksForTier(fields: readonly UnknownTaggedField[]): boolean {
-  return fields.some((field) => field.tag === tag);
-}
-
-export function tierField(answer: TierAnswer): readonly UnknownTaggedField[] {
-  return [{ tag, data: utf8(JSON.stringify(answer)) }];
-}
-
-export function readTierField(fields: readonly UnknownTaggedField[]): TierAnswer | null {
-  const data = fields.find((field) => field.tag === tag)?.data;
-  return data === undefined ? null : (JSON.parse(decodeUtf8(data, 0, data.length)) as TierAnswer);
-}
+export const tierField = new JsonField<TierAnswer>(0x4d54);

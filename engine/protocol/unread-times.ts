@@ -1,4 +1,4 @@
-import type { UnknownTaggedField } from './types.ts';
+import { type TaggedFields, taggedData } from './own-fields.ts';
 
 /** An offset up to which a group has read a partition. */
 export interface ReadPosition {
@@ -27,15 +27,15 @@ export const positionsPerRequest = 2000;
  */
 const tag = 0x4d52;
 
-export function numbersField(numbers: readonly number[]): readonly UnknownTaggedField[] {
+export function numbersField(numbers: readonly number[]): TaggedFields {
   const view = new DataView(new ArrayBuffer(8 * numbers.length));
   for (const [index, number] of numbers.entries()) view.setBigInt64(8 * index, BigInt(number));
   return [{ tag, data: new Uint8Array(view.buffer) }];
 }
 
 /** Empty if there is no such field, or if it has too many numbers. */
-export function readNumbersField(fields: readonly UnknownTaggedField[]): number[] {
-  const data = fields.find((field) => field.tag === tag)?.data;
+export function readNumbersField(fields: TaggedFields): number[] {
+  const data = taggedData(fields, tag);
   if (data === undefined || data.length > 8 * positionsPerRequest) return [];
   const view = new DataView(data.buffer, data.byteOffset, data.length);
   return Array.from({ length: data.length >> 3 }, (_, index) => Number(view.getBigInt64(8 * index)));

@@ -247,6 +247,13 @@ export class Writer {
     for (let i = 0; i < length; i++) bytes[at + i] = source[start + i]!;
   }
 
+  /** A string whose UTF-8 lies in `source`. */
+  copyString(source: Uint8Array, start: number, length: number, compact: boolean): void {
+    if (compact) this.uvarint(length + 1);
+    else this.int16(length);
+    this.copy(source, start, length);
+  }
+
   /** Makes `value` part of the output, by reference when it is long enough to be worth a segment. */
   splice(value: Uint8Array): void {
     if (value.length < splicedFromBytes) {

@@ -174,10 +174,7 @@ export class TransactionMachine implements Machine {
 
   advance(now: Moment): void {
     this.now = now;
-    for (let due = this.deadlines.takeDue(now.monotonicMs); due !== undefined; ) {
-      due.fire();
-      due = this.deadlines.takeDue(now.monotonicMs);
-    }
+    this.deadlines.fireDue(now.monotonicMs);
   }
 
   putOff(ms: number): void {

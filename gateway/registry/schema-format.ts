@@ -1,4 +1,5 @@
-import type { HttpError } from '../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
+import { readJsonText } from '../http/json-text.ts';
 import { refused } from './errors.ts';
 import type { SchemaContent, SchemaType } from './types.ts';
 
@@ -67,4 +68,14 @@ export class Steps {
 /** What the stack's end means for code that calls itself for each level of a schema. */
 export function tooDeep(error: unknown): HttpError | undefined {
   return error instanceof RangeError ? refused.invalidSchema('its types contain each other too deeply') : undefined;
+}
+
+/** The JSON in the text of a schema. Throws InvalidSchema. */
+export function readSchemaJson(text: string): unknown {
+  try {
+    return readJsonText(text.replace(/^\uFEFF/, ''), 'the schema');
+  } catch (error) {
+    if (error instanceof HttpError) throw new InvalidSchema(error.message);
+    throw error;
+  }
 }

@@ -1,15 +1,11 @@
 import { readerId } from '../../base/fetch-reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
-import type {
-  ListOffsetsPartitionResponse,
-  ListOffsetsResponse,
-} from '../../protocol/generated/list-offsets-response.js';
+import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { ListOffsetsAnswer, ListOffsetsItem } from '../partition-questions.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
 
 /**
  * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), greatest
@@ -37,12 +33,7 @@ const placesSince: ReadonlyMap<bigint, number> = new Map([
 
 type PartitionAnswer = Init<ListOffsetsPartitionResponse>;
 
-export function handleListOffsets(
-  request: ListOffsetsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<ListOffsetsResponse>) => void,
-): void {
+export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, services, respond) => {
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
   const items: OwnerItem<ListOffsetsItem, ListOffsetsAnswer>[] = [];
@@ -86,7 +77,7 @@ export function handleListOffsets(
     done: () =>
       respond({ topics: [...answers].map(([name, answered]) => ({ name, partitions: [...answered.values()] })) }),
   });
-}
+};
 
 /** The requested partitions by topic, each once; null for one that was named more than once. */
 function withoutRepetition(request: ListOffsetsRequest): Map<string, Map<number, ListOffsetsPartition | null>> {

@@ -10,8 +10,8 @@ import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../../security/access.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import { divide } from '../../security/checks/check.ts';
-import type { Respond } from '../answer.ts';
 import { clusterBits, operationBits } from '../authorized-operations.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import {
@@ -37,12 +37,7 @@ const listenerErrorsSince = 6;
 const idsSince = 12;
 const idsInAnswersSince = 10;
 
-export function handleMetadata(
-  request: MetadataRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: Respond<MetadataResponse>,
-): void {
+export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services, respond) => {
   if (!isWellFormed(request, context.version)) {
     respond({ topics: (request.topics ?? []).map((topic) => refused(topic.name, topic.topicId, context.version)) });
     return;
@@ -59,7 +54,7 @@ export function handleMetadata(
     respond((lists) => describe(request, context, services, new Map([...errors, ...creatable.refused]), lists));
   if (creatable.allowed.length === 0) answer(new Map());
   else services.createTopics(creatable.allowed, context, answer);
-}
+};
 
 /** Divides topics into those that the client may create, and the others. */
 function divideNew(

@@ -14,6 +14,7 @@ import type {
 import type { GroupReplies } from '../../protocol/group-calls.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -32,14 +33,9 @@ interface Wanted {
   readonly answered: Init<OffsetCommitResponsePartition>[];
 }
 
-export function handleOffsetCommit(
-  request: OffsetCommitRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<OffsetCommitResponse>) => void,
-): void {
+export const handleOffsetCommit: HandlerOf<'OffsetCommit'> = (request, context, services, respond) => {
   commitOffsets(request, { version: context.version }, context, services, respond);
-}
+};
 
 /** `version` is OffsetCommit's, whichever API was called. With `producer` the offsets belong to its open transaction. */
 export function commitOffsets(

@@ -14,7 +14,7 @@ import type {
 } from '../../protocol/generated/offset-fetch-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callByPartition } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
@@ -27,12 +27,7 @@ const groupErrorSince = 2;
 const severalSince = 8;
 const topicIdsSince = 10;
 
-export function handleOffsetFetch(
-  request: OffsetFetchRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<OffsetFetchResponse>) => void,
-): void {
+export const handleOffsetFetch: HandlerOf<'OffsetFetch'> = (request, context, services, respond) => {
   const { version } = context;
   const groups = version >= severalSince ? request.groups : [onlyGroup(request)];
   const answers: Init<OffsetFetchResponseGroup>[] = new Array(groups.length);
@@ -57,7 +52,7 @@ export function handleOffsetFetch(
     },
     () => respond(version >= severalSince ? { groups: answers } : inOldForm(answers[0]!, groups[0]!, version)),
   );
-}
+};
 
 function onlyGroup({ groupId, topics, unknownTaggedFields }: OffsetFetchRequest): OffsetFetchRequestGroup {
   const named = topics?.map((topic) => ({ ...topic, topicId: zeroUuid })) ?? null;

@@ -7,6 +7,7 @@ import { parseShareKey, shareKeyText, shareStateTopic } from '../../protocol/sha
 import type { Init } from '../../protocol/types.ts';
 import { coordinatorTopics, warnOfNoTopic } from '../coordinator-topics.ts';
 import { offsetsTopic } from '../group-questions.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { endpointOf } from '../topic-descriptions.ts';
@@ -23,12 +24,7 @@ const severalSince = 4;
 const sharesSince = 6;
 const nobody = { nodeId: -1, host: '', port: -1 } as const;
 
-export function handleFindCoordinator(
-  request: FindCoordinatorRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<FindCoordinatorResponse>) => void,
-): void {
+export const handleFindCoordinator: HandlerOf<'FindCoordinator'> = (request, context, services, respond) => {
   const answer = (): void => respond(answerOf(request, context, services));
   const { keyType: type, coordinatorKeys } = request;
   const keys = context.version >= severalSince ? coordinatorKeys : [request.key];
@@ -46,7 +42,7 @@ export function handleFindCoordinator(
       services.fail(context, error);
     }
   });
-}
+};
 
 /** Share partitions have coordinators from version 6 on. */
 function isValid(key: string, type: number, version: number): boolean {

@@ -1,10 +1,6 @@
-import type { JoinGroupRequest } from '../../protocol/generated/join-group-request.js';
-import type { JoinGroupResponse } from '../../protocol/generated/join-group-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { principalText } from '../../security/principal.ts';
-import { callGroupAndWait } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import { callerOf, callGroupAndWait } from '../ask-groups.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * JoinGroup, versions 0 to 9: the classic protocol. The answer waits until the group has its next generation. From
@@ -13,22 +9,11 @@ import type { BrokerServices } from '../services.ts';
  */
 const nullProtocolSince = 7;
 
-export function handleJoinGroup(
-  request: JoinGroupRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<JoinGroupResponse>) => void,
-): void {
-  const { version, identity, clientId } = context;
-  const caller = {
-    clientId: clientId ?? '',
-    clientHost: `/${identity.host}`,
-    principal: principalText(identity.principal),
-    version,
-  };
+export const handleJoinGroup: HandlerOf<'JoinGroup'> = (request, context, services, respond) => {
+  const caller = { ...callerOf(context), principal: principalText(context.identity.principal) };
   callGroupAndWait(services, context, request.groupId, { api: 'joinGroup', request, caller }, (code, reply) => {
     const response = reply ?? { errorCode: code, memberId: request.memberId, protocolName: null };
-    const protocolName = response.protocolName ?? (version < nullProtocolSince ? '' : null);
+    const protocolName = response.protocolName ?? (context.version < nullProtocolSince ? '' : null);
     respond({ ...response, protocolName });
   });
-}
+};

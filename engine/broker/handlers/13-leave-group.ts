@@ -1,19 +1,11 @@
 import type { LeaveGroupRequest } from '../../protocol/generated/leave-group-request.js';
-import type { LeaveGroupResponse } from '../../protocol/generated/leave-group-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /** LeaveGroup, versions 0 to 5: for one member, and from version 3 for several, by id or by instance id alone. */
 const severalSince = 3;
 
-export function handleLeaveGroup(
-  request: LeaveGroupRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<LeaveGroupResponse>) => void,
-): void {
+export const handleLeaveGroup: HandlerOf<'LeaveGroup'> = (request, context, services, respond) => {
   const isOfOne = context.version < severalSince;
   callGroup(
     services,
@@ -27,7 +19,7 @@ export function handleLeaveGroup(
       else respond(response);
     },
   );
-}
+};
 
 function inOneForm(request: LeaveGroupRequest, isOfOne: boolean): LeaveGroupRequest {
   if (!isOfOne) return request;

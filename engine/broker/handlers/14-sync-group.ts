@@ -1,10 +1,6 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { SyncGroupRequest } from '../../protocol/generated/sync-group-request.js';
-import type { SyncGroupResponse } from '../../protocol/generated/sync-group-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { callGroupAndWait } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * SyncGroup, versions 0 to 5: returns a member's assignment. The leader's request contains the assignments, and the
@@ -12,12 +8,7 @@ import type { BrokerServices } from '../services.ts';
  */
 const protocolSince = 5;
 
-export function handleSyncGroup(
-  request: SyncGroupRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<SyncGroupResponse>) => void,
-): void {
+export const handleSyncGroup: HandlerOf<'SyncGroup'> = (request, context, services, respond) => {
   const saysNothing = request.protocolType === null || request.protocolName === null;
   if (context.version >= protocolSince && saysNothing) {
     respond({ errorCode: errorCode.INCONSISTENT_GROUP_PROTOCOL });
@@ -26,4 +17,4 @@ export function handleSyncGroup(
   callGroupAndWait(services, context, request.groupId, { api: 'syncGroup', request }, (code, reply) => {
     respond(reply ?? { errorCode: code });
   });
-}
+};

@@ -1,10 +1,10 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { DescribeGroupsRequest } from '../../protocol/generated/describe-groups-request.js';
-import type { DescribedGroup, DescribeGroupsResponse } from '../../protocol/generated/describe-groups-response.js';
-import { asksForHistory, historyField } from '../../protocol/rebalance-history.ts';
+import type { DescribedGroup } from '../../protocol/generated/describe-groups-response.js';
+import { historyField } from '../../protocol/rebalance-history.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callByPartition, callGroup } from '../ask-groups.ts';
 import { operationBits } from '../authorized-operations.ts';
+import type { HandlerOf } from '../handler.ts';
 import { inOrderOf } from '../repeated-groups.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -15,12 +15,7 @@ import type { BrokerServices } from '../services.ts';
  */
 const missingSince = 6;
 
-export function handleDescribeGroups(
-  request: DescribeGroupsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DescribeGroupsResponse>) => void,
-): void {
+export const handleDescribeGroups: HandlerOf<'DescribeGroups'> = (request, context, services, respond) => {
   const described = new Map<string, Init<DescribedGroup>>();
   const { groups, includeAuthorizedOperations } = request;
   callByPartition(
@@ -37,12 +32,12 @@ export function handleDescribeGroups(
     () => {
       const answers = inOrderOf(groups, described, bytesOf);
       const [only] = answers;
-      if (only === undefined || answers.length > 1 || !asksForHistory(request.unknownTaggedFields)) {
+      if (only === undefined || answers.length > 1 || !historyField.isAsked(request.unknownTaggedFields)) {
         respond({ groups: answers });
       } else addHistory(only, context, services, (group) => respond({ groups: [group] }));
     },
   );
-}
+};
 
 /** Groups of the consumer protocol are not described here, but the answer has their past rebalances. */
 function addHistory(
@@ -57,7 +52,7 @@ function addHistory(
     return;
   }
   callGroup(services, context, groupId, { api: 'describeRebalances', groupId }, (_, rebalances) => {
-    added(rebalances === null ? group : { ...group, unknownTaggedFields: historyField(rebalances) });
+    added(rebalances === null ? group : { ...group, unknownTaggedFields: historyField.write(rebalances) });
   });
 }
 

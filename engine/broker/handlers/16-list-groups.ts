@@ -1,21 +1,14 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { ListGroupsRequest } from '../../protocol/generated/list-groups-request.js';
-import type { ListedGroup, ListGroupsResponse } from '../../protocol/generated/list-groups-response.js';
+import type { ListedGroup } from '../../protocol/generated/list-groups-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callPartition, groupPartitionCount } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * ListGroups, versions 0 to 5: the groups that this broker coordinates, filtered by state from version 4, and by type
  * from 5.
  */
-export function handleListGroups(
-  request: ListGroupsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<ListGroupsResponse>) => void,
-): void {
+export const handleListGroups: HandlerOf<'ListGroups'> = (request, context, services, respond) => {
   const { statesFilter, typesFilter } = request;
   const groups: Init<ListedGroup>[] = [];
   const count = groupPartitionCount(services);
@@ -34,4 +27,4 @@ export function handleListGroups(
     });
   }
   one();
-}
+};

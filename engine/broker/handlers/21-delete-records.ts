@@ -1,13 +1,10 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteRecordsRequest } from '../../protocol/generated/delete-records-request.js';
-import type {
-  DeleteRecordsPartitionResult,
-  DeleteRecordsResponse,
-} from '../../protocol/generated/delete-records-response.js';
+import type { DeleteRecordsPartitionResult } from '../../protocol/generated/delete-records-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { DeleteRecordsAnswer, DeleteRecordsItem } from '../partition-questions.ts';
-import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
@@ -20,12 +17,7 @@ import type { BrokerServices } from '../services.ts';
 type PartitionAnswer = Init<DeleteRecordsPartitionResult>;
 const noOffset = -1n;
 
-export function handleDeleteRecords(
-  request: DeleteRecordsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DeleteRecordsResponse>) => void,
-): void {
+export const handleDeleteRecords: HandlerOf<'DeleteRecords'> = (request, context, services, respond) => {
   const items: OwnerItem<DeleteRecordsItem, DeleteRecordsAnswer>[] = [];
   const answers = new Map<string, Map<number, PartitionAnswer>>();
   for (const [name, offsets] of lastOffsets(request)) {
@@ -51,7 +43,7 @@ export function handleDeleteRecords(
     done: () =>
       respond({ topics: [...answers].map(([name, answered]) => ({ name, partitions: [...answered.values()] })) }),
   });
-}
+};
 
 function lastOffsets(request: DeleteRecordsRequest): Map<string, Map<number, bigint>> {
   const topics = new Map<string, Map<number, bigint>>();

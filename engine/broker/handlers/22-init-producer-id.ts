@@ -1,9 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { InitProducerIdRequest } from '../../protocol/generated/init-producer-id-request.js';
-import type { InitProducerIdResponse } from '../../protocol/generated/init-producer-id-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { callWithProducerIds, fencedFor } from '../ask-transactions.ts';
-import type { Request } from '../request.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
@@ -16,12 +14,7 @@ import type { BrokerServices } from '../services.ts';
 const none = { id: -1n, epoch: -1 } as const;
 const fencedSince = 4;
 
-export function handleInitProducerId(
-  request: InitProducerIdRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<InitProducerIdResponse>) => void,
-): void {
+export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, context, services, respond) => {
   const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch: epoch } = request;
   const refuse = (code: number): void => respond({ errorCode: code, producerEpoch: none.epoch });
   const code = refusal(request, services);
@@ -38,7 +31,7 @@ export function handleInitProducerId(
       else respond({ errorCode: 0, producerId: reply.producerId, producerEpoch: reply.epoch });
     });
   }
-}
+};
 
 function refusal(request: InitProducerIdRequest, services: BrokerServices): number {
   const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;

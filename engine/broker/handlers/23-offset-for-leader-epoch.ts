@@ -1,26 +1,16 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { OffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
-import type {
-  EpochEndOffset,
-  OffsetForLeaderEpochResponse,
-} from '../../protocol/generated/offset-for-leader-epoch-response.js';
+import type { EpochEndOffset } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { EpochEndAnswer, EpochEndItem } from '../partition-questions.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
 
 /**
  * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the
  * requested one (KIP-101, KIP-320). Epoch and offset are -1 if the log knows none. Partitions are answered in the order
  * of the request, as often as they were named.
  */
-export function handleOffsetForLeaderEpoch(
-  request: OffsetForLeaderEpochRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<OffsetForLeaderEpochResponse>) => void,
-): void {
+export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
   const items: OwnerItem<EpochEndItem, EpochEndAnswer>[] = [];
   const topics = request.topics.map(({ topic, partitions: asked }) => {
     const topicRow = services.topics.findByNameString(topic);
@@ -46,7 +36,7 @@ export function handleOffsetForLeaderEpoch(
     ask: (some) => ({ kind: 'epochEnds', items: some }),
     done: () => respond({ topics }),
   });
-}
+};
 
 function answerOf(partition: number, answer: EpochEndAnswer | undefined): Init<EpochEndOffset> {
   if (answer === undefined) return { partition, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };

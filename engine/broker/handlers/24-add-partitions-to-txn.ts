@@ -1,14 +1,9 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type {
-  AddPartitionsToTxnRequest,
-  AddPartitionsToTxnTopic,
-} from '../../protocol/generated/add-partitions-to-txn-request.js';
-import type {
-  AddPartitionsToTxnResponse,
-  AddPartitionsToTxnTopicResult,
-} from '../../protocol/generated/add-partitions-to-txn-response.js';
+import type { AddPartitionsToTxnTopic } from '../../protocol/generated/add-partitions-to-txn-request.js';
+import type { AddPartitionsToTxnTopicResult } from '../../protocol/generated/add-partitions-to-txn-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callTransaction, fencedFor } from '../ask-transactions.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -27,12 +22,7 @@ interface Asked {
   readonly topics: readonly AddPartitionsToTxnTopic[];
 }
 
-export function handleAddPartitionsToTxn(
-  request: AddPartitionsToTxnRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<AddPartitionsToTxnResponse>) => void,
-): void {
+export const handleAddPartitionsToTxn: HandlerOf<'AddPartitionsToTxn'> = (request, context, services, respond) => {
   if (context.version < severalSince) {
     const asked: Asked = {
       transactionalId: request.v3AndBelowTransactionalId,
@@ -61,7 +51,7 @@ export function handleAddPartitionsToTxn(
     });
   });
   one();
-}
+};
 
 function add(
   { transactionalId, producerId, epoch, verifyOnly, topics }: Asked,

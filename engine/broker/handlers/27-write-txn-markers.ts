@@ -1,11 +1,7 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { WriteTxnMarkersRequest } from '../../protocol/generated/write-txn-markers-request.js';
-import type { WriteTxnMarkersResponse } from '../../protocol/generated/write-txn-markers-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { placeOf } from '../ask-owners.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { MarkerItem } from '../transaction-questions.ts';
 
 /**
@@ -18,12 +14,7 @@ interface Placed {
   answered(code: number): void;
 }
 
-export function handleWriteTxnMarkers(
-  request: WriteTxnMarkersRequest,
-  _context: Request,
-  services: BrokerServices,
-  respond: (response: Init<WriteTxnMarkersResponse>) => void,
-): void {
+export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _context, services, respond) => {
   const all: Placed[] = [];
   const markers = request.markers.map((marker) => ({
     producerId: marker.producerId,
@@ -68,4 +59,4 @@ export function handleWriteTxnMarkers(
     });
   }
   one();
-}
+};

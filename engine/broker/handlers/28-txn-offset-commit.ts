@@ -1,13 +1,11 @@
 import { zeroUuid } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { TxnOffsetCommitRequest } from '../../protocol/generated/txn-offset-commit-request.js';
 import type { TxnOffsetCommitResponse } from '../../protocol/generated/txn-offset-commit-response.js';
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
 import { offsetsTopic } from '../group-questions.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 import { refusalOf, takePart } from '../take-part.ts';
 import { commitOffsets } from './08-offset-commit.ts';
 
@@ -21,12 +19,7 @@ const idsSince = 6;
 /** Versions of OffsetCommit with the same topics and errors. */
 const likeCommit = { names: 9, ids: 10 } as const;
 
-export function handleTxnOffsetCommit(
-  request: TxnOffsetCommitRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<TxnOffsetCommitResponse>) => void,
-): void {
+export const handleTxnOffsetCommit: HandlerOf<'TxnOffsetCommit'> = (request, context, services, respond) => {
   const { transactionalId, producerId, producerEpoch: epoch, groupId, topics } = request;
   const everywhere = (code: number): Init<TxnOffsetCommitResponse> => ({
     topics: topics.map(({ name, topicId, partitions }) => ({
@@ -60,4 +53,4 @@ export function handleTxnOffsetCommit(
     const producer = { producerId, epoch, verifiedAtMs };
     commitOffsets(commit, { version, producer }, context, services, respond);
   });
-}
+};

@@ -26,14 +26,13 @@ import type {
 } from '../../protocol/generated/describe-configs-request.js';
 import type {
   DescribeConfigsResourceResult,
-  DescribeConfigsResponse,
   DescribeConfigsResult,
 } from '../../protocol/generated/describe-configs-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { inHandler, needs } from '../../security/checks/authorisation.ts';
 import { configRefusal } from '../../security/checks/cluster.ts';
-import type { Respond } from '../answer.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 
 /**
@@ -84,18 +83,18 @@ export const mayDescribeConfigs = inHandler(
   needs('DescribeConfigs', 'Cluster', 'for brokers and client metrics'),
 );
 
-export function handleDescribeConfigs(
-  request: DescribeConfigsRequest,
-  context: Request,
-  services: ConfigSources,
-  respond: Respond<DescribeConfigsResponse>,
-): void {
+export const handleDescribeConfigs: HandlerOf<'DescribeConfigs', ConfigSources> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   // A setting with its synonyms takes as much as several partitions.
   const atOnce = limits.describedAtOnce / 4;
   respond((lists) => ({
     results: lists.of(inParts(describeAll(request, context, services), atOnce, lookedThrough)),
   }));
-}
+};
 
 /** How many settings were checked for a result. */
 function lookedThrough({ resourceType, configs }: Result): number {

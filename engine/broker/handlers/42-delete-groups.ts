@@ -1,20 +1,13 @@
-import type { DeleteGroupsRequest } from '../../protocol/generated/delete-groups-request.js';
-import type { DeletableGroupResult, DeleteGroupsResponse } from '../../protocol/generated/delete-groups-response.js';
+import type { DeletableGroupResult } from '../../protocol/generated/delete-groups-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callByPartition } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * DeleteGroups, versions 0 to 2: deletes groups without members, and all of their offsets. A group that is named twice
  * is answered once.
  */
-export function handleDeleteGroups(
-  request: DeleteGroupsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DeleteGroupsResponse>) => void,
-): void {
+export const handleDeleteGroups: HandlerOf<'DeleteGroups'> = (request, context, services, respond) => {
   const results: Init<DeletableGroupResult>[] = [];
   callByPartition(
     services,
@@ -27,4 +20,4 @@ export function handleDeleteGroups(
     },
     () => respond({ results }),
   );
-}
+};

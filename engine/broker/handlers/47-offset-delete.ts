@@ -1,23 +1,13 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { OffsetDeleteRequest } from '../../protocol/generated/offset-delete-request.js';
-import type {
-  OffsetDeleteResponse,
-  OffsetDeleteResponsePartition,
-} from '../../protocol/generated/offset-delete-response.js';
+import type { OffsetDeleteResponsePartition } from '../../protocol/generated/offset-delete-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /** OffsetDelete, version 0 (KIP-496): deletes offsets of topics that no member of the group is subscribed to. */
 type PartitionAnswer = Init<OffsetDeleteResponsePartition>;
 
-export function handleOffsetDelete(
-  request: OffsetDeleteRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<OffsetDeleteResponse>) => void,
-): void {
+export const handleOffsetDelete: HandlerOf<'OffsetDelete'> = (request, context, services, respond) => {
   const answers = new Map<string, PartitionAnswer[]>();
   const topics = request.topics.map((topic) => {
     const answered = answers.get(topic.name) ?? [];
@@ -42,4 +32,4 @@ export function handleOffsetDelete(
     }
     respond({ topics: [...answers].map(([name, partitions]) => ({ name, partitions })) });
   });
-}
+};

@@ -6,8 +6,8 @@ import type {
   DescribeClusterResponse,
 } from '../../protocol/generated/describe-cluster-response.js';
 import type { Init } from '../../protocol/types.ts';
-import type { Respond } from '../answer.ts';
 import { clusterBits } from '../authorized-operations.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { anyBroker, endpointOf } from '../topic-descriptions.ts';
@@ -37,14 +37,9 @@ interface ControllerEndpoint {
   readonly port: number;
 }
 
-export function handleDescribeCluster(
-  request: DescribeClusterRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: Respond<DescribeClusterResponse>,
-): void {
+export const handleDescribeCluster: HandlerOf<'DescribeCluster'> = (request, context, services, respond) => {
   respond(describeBrokers(request, context, services));
-}
+};
 
 function describeBrokers(
   request: DescribeClusterRequest,
@@ -81,14 +76,14 @@ function describeBrokers(
 }
 
 /** The same on a controller's listener: it lists the controllers that have a listener of the same name. */
-export function handleDescribeControllers(
-  request: DescribeClusterRequest,
-  context: Request,
-  view: ControllerView,
-  respond: Respond<DescribeClusterResponse>,
-): void {
+export const handleDescribeControllers: HandlerOf<'DescribeCluster', ControllerView> = (
+  request,
+  context,
+  view,
+  respond,
+) => {
   respond(describeControllers(request, context, view));
-}
+};
 
 function describeControllers(
   request: DescribeClusterRequest,

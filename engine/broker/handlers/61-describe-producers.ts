@@ -2,14 +2,10 @@ import type { PartitionRow } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
-import type { DescribeProducersRequest } from '../../protocol/generated/describe-producers-request.js';
-import type {
-  DescribeProducersResponse,
-  PartitionResponse,
-  ProducerState,
-} from '../../protocol/generated/describe-producers-response.js';
+import type { PartitionResponse, ProducerState } from '../../protocol/generated/describe-producers-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, type PartitionPlace, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { ProducerDescription, ProducersAnswer, ProducersItem } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -30,12 +26,7 @@ interface Asked {
   readonly into: Described;
 }
 
-export function handleDescribeProducers(
-  request: DescribeProducersRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DescribeProducersResponse>) => void,
-): void {
+export const handleDescribeProducers: HandlerOf<'DescribeProducers'> = (request, context, services, respond) => {
   const asked = new Map<PartitionRow, Asked>();
   const again: { into: Described; first: Described }[] = [];
   const topics = request.topics.map(({ name, partitionIndexes }) => {
@@ -57,7 +48,7 @@ export function handleDescribeProducers(
     repeat(again);
     respond({ topics });
   });
-}
+};
 
 /**
  * A partition that is named again is answered again, but up to a limit: a small request must not cause a huge answer.

@@ -1,13 +1,11 @@
 import { readCommitHold } from '../../protocol/backup-fields.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { ListTransactionsRequest } from '../../protocol/generated/list-transactions-request.js';
 import type { ListTransactionsResponse } from '../../protocol/generated/list-transactions-response.js';
 import { transactionStates } from '../../protocol/transaction-calls.ts';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import { callTransactionPartition } from '../ask-transactions.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 import { transactionTopic } from '../transaction-questions.ts';
 
 /**
@@ -18,12 +16,7 @@ const known: ReadonlySet<string> = new Set(transactionStates);
 
 type Listed = NonNullable<Init<ListTransactionsResponse>['transactionStates']>[number];
 
-export function handleListTransactions(
-  request: ListTransactionsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<ListTransactionsResponse>) => void,
-): void {
+export const handleListTransactions: HandlerOf<'ListTransactions'> = (request, context, services, respond) => {
   const { stateFilters, producerIdFilters: producerIds, durationFilter, transactionalIdPattern } = request;
   const unknownStateFilters = stateFilters.filter((state) => !known.has(state));
   const states = stateFilters.filter((state) => known.has(state));
@@ -80,4 +73,4 @@ export function handleListTransactions(
     const matches = new Set((await services.patterns.match([pattern], ids))[0]);
     return listed.filter(({ transactionalId = '' }) => matches.has(transactionalId));
   }
-}
+};

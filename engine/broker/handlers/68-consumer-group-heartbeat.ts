@@ -1,34 +1,24 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
-import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/consumer-group-heartbeat-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { principalText } from '../../security/principal.ts';
-import { callGroup } from '../ask-groups.ts';
+import { callerOf, callGroup } from '../ask-groups.ts';
 import { servesConsumerProtocol } from '../group-protocols.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * ConsumerGroupHeartbeat, versions 0 and 1: the only request by which members of the consumer protocol (KIP-848) join,
  * get partitions and leave. From version 1 members choose their ids, and may subscribe by a regular expression.
  */
-export function handleConsumerGroupHeartbeat(
-  request: ConsumerGroupHeartbeatRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<ConsumerGroupHeartbeatResponse>) => void,
-): void {
+export const handleConsumerGroupHeartbeat: HandlerOf<'ConsumerGroupHeartbeat'> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   if (!servesConsumerProtocol(services)) {
     respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
     return;
   }
-  const { version, identity, clientId } = context;
-  const caller = {
-    clientId: clientId ?? '',
-    clientHost: `/${identity.host}`,
-    principal: principalText(identity.principal),
-    version,
-  };
+  const caller = { ...callerOf(context), principal: principalText(context.identity.principal) };
   const ask = (patternFault: string | null): void => {
     const call = { api: 'consumerHeartbeat', request, caller, patternFault } as const;
     callGroup(services, context, request.groupId, call, (code, reply) => respond(reply ?? { errorCode: code }));
@@ -38,4 +28,4 @@ export function handleConsumerGroupHeartbeat(
   else {
     services.patterns.faultIn(pattern).then(ask, (error: unknown) => services.fail(context, error));
   }
-}
+};

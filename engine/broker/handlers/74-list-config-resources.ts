@@ -2,13 +2,10 @@ import { limits } from '../../base/limits.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListConfigResourcesRequest } from '../../protocol/generated/list-config-resources-request.js';
-import type {
-  ConfigResource,
-  ListConfigResourcesResponse,
-} from '../../protocol/generated/list-config-resources-response.js';
+import type { ConfigResource } from '../../protocol/generated/list-config-resources-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
-import type { Respond } from '../answer.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { endpointOf } from '../topic-descriptions.ts';
@@ -27,12 +24,7 @@ const listed: readonly number[] = [
   configResourceType.group,
 ];
 
-export function handleListConfigResources(
-  request: ListConfigResourcesRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: Respond<ListConfigResourcesResponse>,
-): void {
+export const handleListConfigResources: HandlerOf<'ListConfigResources'> = (request, context, services, respond) => {
   const types = typesAsked(request, context.version);
   for (const type of types) {
     if (listed.includes(type)) continue;
@@ -42,7 +34,7 @@ export function handleListConfigResources(
   respond((lists) => ({
     configResources: lists.of(inParts(resourcesOf(types, context, services), limits.describedAtOnce)),
   }));
-}
+};
 
 function* resourcesOf(
   types: Iterable<number>,

@@ -14,6 +14,7 @@ import type {
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../../security/access.ts';
 import { operationBits } from '../authorized-operations.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { SmallestNames } from '../smallest-names.ts';
@@ -27,12 +28,12 @@ import { describePartition, Reachability } from '../topic-descriptions.ts';
 type Response = Init<DescribeTopicPartitionsResponse>;
 type Topic = Init<DescribeTopicPartitionsResponseTopic>;
 
-export function handleDescribeTopicPartitions(
-  request: DescribeTopicPartitionsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Response) => void,
-): void {
+export const handleDescribeTopicPartitions: HandlerOf<'DescribeTopicPartitions'> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   const { cursor } = request;
   const most = services.config().values.number('max.request.partition.size.limit');
   const limit = Math.max(Math.min(most, request.responsePartitionLimit), 1);
@@ -48,7 +49,7 @@ export function handleDescribeTopicPartitions(
       (error) => services.fail(context, error),
     );
   }
-}
+};
 
 /** The names of all topics that the client may see, from `first` on. */
 function* smallestNames(

@@ -1,25 +1,16 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-group-heartbeat-request.js';
-import type { ShareGroupHeartbeatResponse } from '../../protocol/generated/share-group-heartbeat-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { isWritable } from '../../protocol/utf8.ts';
-import { callGroup } from '../ask-groups.ts';
+import { callerOf, callGroup } from '../ask-groups.ts';
 import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /** As long as a uuid in Java's form. */
 const longestMemberId = 36;
 
 /** ShareGroupHeartbeat, version 1: the only request by which members of a share group (KIP-932) join, get partitions and leave. */
-export function handleShareGroupHeartbeat(
-  request: ShareGroupHeartbeatRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<ShareGroupHeartbeatResponse>) => void,
-): void {
-  const { version, identity } = context;
-  const caller = { clientId: context.clientId ?? '', clientHost: `/${identity.host}`, version };
+export const handleShareGroupHeartbeat: HandlerOf<'ShareGroupHeartbeat'> = (request, context, services, respond) => {
+  const caller = callerOf(context);
   const fault = shareGroupIdFault(request.groupId) ?? faultOf(request, caller.clientId);
   if (!servesShareGroups(services)) respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
   else if (fault !== null) respond({ errorCode: errorCode.INVALID_REQUEST, errorMessage: fault });
@@ -27,7 +18,7 @@ export function handleShareGroupHeartbeat(
     const call = { api: 'shareHeartbeat', request, caller } as const;
     callGroup(services, context, request.groupId, call, (code, reply) => respond(reply ?? { errorCode: code }));
   }
-}
+};
 
 function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string | null {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;

@@ -4,6 +4,7 @@ import type { PartitionData, ShareFetchResponse } from '../../protocol/generated
 import { type FetchTerms, type ShareDelivery, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { type Gathered, Gathering, lockedIn } from '../share/gathering.ts';
@@ -33,12 +34,7 @@ import { throttle } from '../throttle.ts';
  * (KIP-1222). The acknowledgements in a request take effect first, so they make room for its fetch. The answer waits
  * until they are stored.
  */
-export function handleShareFetch(
-  request: ShareFetchRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: Respond<ShareFetchResponse>,
-): void {
+export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, services, respond) => {
   const refused = groupRefusal(request, context, services) ?? memberRefusal(request) ?? renewalRefusal(request);
   const call = { request, context, services, respond };
   if (refused !== null) respond(refused);
@@ -54,7 +50,7 @@ export function handleShareFetch(
       else serve(call, session);
     });
   }
-}
+};
 
 /** The records of an answer are on the heap until they are sent. */
 const mostAnswerBytes = 8 * 1024 * 1024;

@@ -2,9 +2,10 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ShareAcknowledgeRequest } from '../../protocol/generated/share-acknowledge-request.js';
 import type { PartitionData, ShareAcknowledgeResponse } from '../../protocol/generated/share-acknowledge-response.js';
 import type { ShareQuestion } from '../../protocol/share-calls.ts';
-import { asksForProgress, progressField, type ShareProgress } from '../../protocol/share-progress.ts';
+import { progressField, type ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
+import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { askShareOwners, endSession, itemOf, type Placed, sharePlace } from '../share/share-owners.ts';
@@ -23,13 +24,8 @@ import { MemberSession, type PartitionById, shareEpoch } from '../share/share-se
  * ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 renews locks (KIP-1222). The answer waits until the
  * acknowledgements are stored. With the tagged field of engine/protocol/share-progress.ts it only describes partitions.
  */
-export function handleShareAcknowledge(
-  request: ShareAcknowledgeRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: Respond<ShareAcknowledgeResponse>,
-): void {
-  if (asksForProgress(request.unknownTaggedFields)) {
+export const handleShareAcknowledge: HandlerOf<'ShareAcknowledge'> = (request, context, services, respond) => {
+  if (progressField.isAsked(request.unknownTaggedFields)) {
     describe(request, context, services, respond);
     return;
   }
@@ -53,7 +49,7 @@ export function handleShareAcknowledge(
   };
   const isClosing = request.shareSessionEpoch === shareEpoch.close;
   acknowledge(request, context, services, named, isClosing ? () => endSession(services, session, answer) : answer);
-}
+};
 
 function describe(
   request: ShareAcknowledgeRequest,
@@ -70,7 +66,7 @@ function describe(
   const made = new ShareAnswer<Init<PartitionData>>(context, services);
   const add = (about: PartitionById, code: number, progress: ShareProgress | null = null): void => {
     const told = { partitionIndex: about.partition, errorCode: code, currentLeader: made.leaderOf(about, code) };
-    made.add(about.topicId, { ...told, unknownTaggedFields: progress === null ? [] : progressField(progress) });
+    made.add(about.topicId, { ...told, unknownTaggedFields: progress === null ? [] : progressField.write(progress) });
   };
   const placed: Placed<PartitionById>[] = [];
   for (const about of namedPartitions(request).values()) {

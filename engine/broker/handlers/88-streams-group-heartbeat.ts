@@ -1,14 +1,10 @@
 import { internalTopics } from '../../metadata/image/states.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { StreamsGroupHeartbeatRequest } from '../../protocol/generated/streams-group-heartbeat-request.js';
-import type { StreamsGroupHeartbeatResponse } from '../../protocol/generated/streams-group-heartbeat-response.js';
 import { statusCode, topicsOf } from '../../protocol/streams-calls.ts';
-import type { Init } from '../../protocol/types.ts';
-import { callGroup } from '../ask-groups.ts';
+import { callerOf, callGroup } from '../ask-groups.ts';
 import { servesStreamsGroups } from '../group-protocols.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 import { createStreamsTopics } from '../streams-topics.ts';
 
 /**
@@ -16,12 +12,12 @@ import { createStreamsTopics } from '../streams-topics.ts';
  * join, get tasks and leave. The broker creates the topology's internal topics. From version 1 a member may be asked for
  * a description of its topology, and reports when a warm-up task has caught up.
  */
-export function handleStreamsGroupHeartbeat(
-  request: StreamsGroupHeartbeatRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<StreamsGroupHeartbeatResponse>) => void,
-): void {
+export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   if (!servesStreamsGroups(services)) {
     respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
     return;
@@ -31,11 +27,7 @@ export function handleStreamsGroupHeartbeat(
     respond({ errorCode: errorCode.STREAMS_INVALID_TOPOLOGY, errorMessage });
     return;
   }
-  const caller = {
-    clientId: context.clientId ?? '',
-    clientHost: `/${context.identity.host}`,
-    version: context.version,
-  };
+  const caller = callerOf(context);
   callGroup(services, context, request.groupId, { api: 'streamsHeartbeat', request, caller }, (code, reply) => {
     const { response = { errorCode: code }, missing = [] } = reply ?? {};
     if (missing.length === 0) return respond(response);
@@ -47,7 +39,7 @@ export function handleStreamsGroupHeartbeat(
     );
     respond({ ...response, status });
   });
-}
+};
 
 /** A text that lists a client's topics must still fit an answer. */
 const longestText = 8000;

@@ -2,7 +2,6 @@ import { zeroUuid } from '../../base/brands.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { DescribeShareGroupOffsetsRequest } from '../../protocol/generated/describe-share-group-offsets-request.js';
 import type {
-  DescribeShareGroupOffsetsResponse,
   DescribeShareGroupOffsetsResponseGroup,
   DescribeShareGroupOffsetsResponsePartition,
 } from '../../protocol/generated/describe-share-group-offsets-response.js';
@@ -11,6 +10,7 @@ import type { StateSummary } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
 import { shareGroupRefusal } from '../group-protocols.ts';
+import type { HandlerOf } from '../handler.ts';
 import { type EndQuestion, findLogEnds } from '../log-ends.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -28,16 +28,16 @@ type Topics = ShareGroupReplies['sharePartitions'];
 /** A small request must not cause a huge answer: groups after this many partitions get INVALID_REQUEST. */
 const mostPartitions = 1_000_000;
 
-export function handleDescribeShareGroupOffsets(
-  request: DescribeShareGroupOffsetsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DescribeShareGroupOffsetsResponse>) => void,
-): void {
+export const handleDescribeShareGroupOffsets: HandlerOf<'DescribeShareGroupOffsets'> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   describeAll(request, context, services)
     .then((groups) => respond({ groups }))
     .catch((error: unknown) => services.fail(context, error));
-}
+};
 
 /** One group after the other, which bounds the work that is under way. */
 async function describeAll(

@@ -1,21 +1,17 @@
 import { errorCode } from '../../protocol/errors.ts';
-import type { DeleteShareGroupOffsetsRequest } from '../../protocol/generated/delete-share-group-offsets-request.js';
-import type { DeleteShareGroupOffsetsResponse } from '../../protocol/generated/delete-share-group-offsets-response.js';
-import type { Init } from '../../protocol/types.ts';
 import { callGroupAndWait } from '../ask-groups.ts';
 import { shareGroupRefusal, shareOffsetsFailure } from '../group-protocols.ts';
-import type { Request } from '../request.ts';
-import type { BrokerServices } from '../services.ts';
+import type { HandlerOf } from '../handler.ts';
 
 /**
  * DeleteShareGroupOffsets, version 0: deletes the state of a share group without members in whole topics.
  */
-export function handleDeleteShareGroupOffsets(
-  request: DeleteShareGroupOffsetsRequest,
-  context: Request,
-  services: BrokerServices,
-  respond: (response: Init<DeleteShareGroupOffsetsResponse>) => void,
-): void {
+export const handleDeleteShareGroupOffsets: HandlerOf<'DeleteShareGroupOffsets'> = (
+  request,
+  context,
+  services,
+  respond,
+) => {
   const refuse = (code: number): void => respond(shareOffsetsFailure(code));
   const refused = shareGroupRefusal(services, request.groupId);
   if (refused !== errorCode.NONE) refuse(refused);
@@ -25,4 +21,4 @@ export function handleDeleteShareGroupOffsets(
       reply ? respond(reply) : refuse(code),
     );
   }
-}
+};

@@ -5,7 +5,7 @@ import type { DescribeLogDirsResponse } from '../../protocol/generated/describe-
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import { loadField, readLoadQuestion } from '../../protocol/load-report.ts';
-import { asksForTier, tierField } from '../../protocol/tier-report.ts';
+import { tierField } from '../../protocol/tier-report.ts';
 import { numbersField, positionsPerRequest, readNumbersField, type Unread } from '../../protocol/unread-times.ts';
 import type { Handle } from '../api.ts';
 import type { BrokerServices } from '../services.ts';
@@ -20,7 +20,7 @@ export function orLoad(handle: DescribeLogDirs): DescribeLogDirs {
     if (question === null || services.watch === undefined) handle(request, context, services, respond);
     else
       services.watch.load(question.withGroups, (load) =>
-        respond({ results: [], unknownTaggedFields: loadField(load) }),
+        respond({ results: [], unknownTaggedFields: loadField.write(load) }),
       );
   };
 }
@@ -28,12 +28,12 @@ export function orLoad(handle: DescribeLogDirs): DescribeLogDirs {
 /** Nor does a request for the status of tiered storage. */
 export function orTierStatus(handle: DescribeLogDirs): DescribeLogDirs {
   return (request, context, services, respond) => {
-    if (!asksForTier(request.unknownTaggedFields) || services.watch === undefined) {
+    if (!tierField.isAsked(request.unknownTaggedFields) || services.watch === undefined) {
       handle(request, context, services, respond);
       return;
     }
     services.watch.tierStatus((answer) =>
-      respond({ results: [], unknownTaggedFields: answer === null ? [] : tierField(answer) }),
+      respond({ results: [], unknownTaggedFields: answer === null ? [] : tierField.write(answer) }),
     );
   };
 }

@@ -49,13 +49,11 @@ export class ConsumerGroup extends RecordedGroup {
   readonly classicProtocols = new Counts();
   private readonly assignors = new Counts();
   private readonly owners = new Map<string, Map<number, string>>();
-  private readonly usage: ConsumerUsage;
   private reconciled = 0;
   private classic = 0;
 
   constructor(id: string, usage: ConsumerUsage) {
-    super(id, usage.consumers);
-    this.usage = usage;
+    super(id, usage, usage.consumers);
     this.countState();
   }
 
@@ -88,7 +86,7 @@ export class ConsumerGroup extends RecordedGroup {
     return this.topics.of(topic) > 0;
   }
 
-  protected release(): void {
+  protected override release(): void {
     for (const id of [...this.members.keys()]) this.setMember(id, undefined);
     for (const id of [...this.targets.keys()]) this.setTarget(id, undefined);
   }
@@ -159,11 +157,7 @@ export class ConsumerGroup extends RecordedGroup {
   }
 
   private setTarget(id: string, target: AssignedPartitions | undefined): void {
-    const before = this.targets.get(id);
-    if (target === undefined) this.targets.delete(id);
-    else this.targets.set(id, target);
-    this.usage.bytes += targetBytes(target) - targetBytes(before);
-    this.journal?.push(() => this.setTarget(id, before));
+    this.putSized(this.targets, id, target, targetBytes);
   }
 
   private setPattern(text: string, pattern: ResolvedPattern | undefined): void {
@@ -191,7 +185,7 @@ export class ConsumerGroup extends RecordedGroup {
     if (isReconciled(member, this.assignmentEpoch)) this.reconciled += by;
     this.own(id, assigned, by);
     this.own(id, revoking, by);
-    this.usage.bytes += by * memberBytes(member);
+    this.grow(by * memberBytes(member));
   }
 
   /** In a compacted log, the record of a partition's next owner may come first. */

@@ -41,6 +41,7 @@ import type { Reader } from '../../protocol/reader.ts';
 import type { Init } from '../../protocol/types.ts';
 import { isWritable } from '../../protocol/utf8.ts';
 import type { Writer } from '../../protocol/writer.ts';
+import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import type { AssignedPartitions } from './assign/types.ts';
 import { type MemberAssignment, type MemberMetadata, type MemberState, memberState } from './member.ts';
 import type { OwnedPartitions } from './partition-sets.ts';
@@ -60,8 +61,7 @@ interface ValueByKind {
   /** Topics in the form of releases before 4.1. They are not read, only deleted. */
   readonly oldTopics: 'unread';
   readonly member: MemberMetadata;
-  /** The epoch that the targets belong to, and when they were decided. */
-  readonly targetEpoch: { readonly epoch: number; readonly atMs: number };
+  readonly targetEpoch: TargetEpoch;
   readonly target: AssignedPartitions;
   readonly current: MemberAssignment;
   readonly pattern: ResolvedPattern;
@@ -104,18 +104,11 @@ const codecs: { readonly [K in Kind]: Codec<ValueByKind[K]> } = {
     decode: () => 'unread',
   },
   member: { keyType: 5, names: 'member', encode: encodeMember, decode: decodeMember },
-  targetEpoch: {
-    keyType: 6,
-    names: 'group',
-    encode: (writer, { epoch, atMs }) => {
-      const value = { assignmentEpoch: epoch, assignmentTimestamp: BigInt(atMs) };
-      encodeConsumerGroupTargetAssignmentMetadataValue(writer, value, 0);
-    },
-    decode: (reader) => {
-      const value = decodeConsumerGroupTargetAssignmentMetadataValue(reader, 0);
-      return { epoch: value.assignmentEpoch, atMs: Number(value.assignmentTimestamp) };
-    },
-  },
+  targetEpoch: targetEpochCodec(
+    6,
+    encodeConsumerGroupTargetAssignmentMetadataValue,
+    decodeConsumerGroupTargetAssignmentMetadataValue,
+  ),
   target: {
     keyType: 7,
     names: 'member',

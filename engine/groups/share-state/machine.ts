@@ -172,7 +172,7 @@ export class ShareStateMachine
 
   advance(now: Moment): void {
     this.now = now;
-    while (this.deadlines.nextMs <= now.monotonicMs) this.deadlines.takeDue(now.monotonicMs)!.fire();
+    this.deadlines.fireDue(now.monotonicMs);
   }
 
   putOff(ms: number): void {

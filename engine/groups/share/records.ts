@@ -27,6 +27,7 @@ import type { AssignedPartitions } from '../consumer/assign/types.ts';
 import type { TopicPartitions } from '../consumer/partition-sets.ts';
 import { requireTexts } from '../consumer/records.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
+import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import type { StatePartitions, TopicSets } from './state-partitions.ts';
 
 /** The data that a member sends about itself. */
@@ -47,8 +48,7 @@ export interface ShareAssignment {
 interface ValueByPart {
   readonly member: ShareMetadata;
   readonly groupEpoch: { readonly epoch: number; readonly metadataHash: bigint };
-  /** The epoch that the targets belong to, and when they were decided. */
-  readonly targetEpoch: { readonly epoch: number; readonly atMs: number };
+  readonly targetEpoch: TargetEpoch;
   readonly target: AssignedPartitions;
   readonly current: ShareAssignment;
   readonly partitions: StatePartitions;
@@ -75,18 +75,11 @@ export const shareCodecs: { readonly [Part in keyof ValueByPart]: PartCodec<Valu
     encode: (writer, value) => encodeShareGroupMetadataValue(writer, value, 0),
     decode: (reader) => decodeShareGroupMetadataValue(reader, 0),
   },
-  targetEpoch: {
-    keyType: 12,
-    names: 'group',
-    encode: (writer, { epoch, atMs }) => {
-      const value = { assignmentEpoch: epoch, assignmentTimestamp: BigInt(atMs) };
-      encodeShareGroupTargetAssignmentMetadataValue(writer, value, 0);
-    },
-    decode: (reader) => {
-      const value = decodeShareGroupTargetAssignmentMetadataValue(reader, 0);
-      return { epoch: value.assignmentEpoch, atMs: Number(value.assignmentTimestamp) };
-    },
-  },
+  targetEpoch: targetEpochCodec(
+    12,
+    encodeShareGroupTargetAssignmentMetadataValue,
+    decodeShareGroupTargetAssignmentMetadataValue,
+  ),
   target: {
     keyType: 13,
     names: 'member',

@@ -45,11 +45,9 @@ export class ShareGroup extends RecordedGroup {
   readonly targets = new Map<string, AssignedPartitions>();
   /** The topics that members name. */
   readonly topics = new Counts();
-  private readonly usage: GroupUsage;
 
   constructor(id: string, usage: GroupUsage) {
-    super(id, usage.share);
-    this.usage = usage;
+    super(id, usage, usage.share);
     this.countState();
   }
 
@@ -92,7 +90,7 @@ export class ShareGroup extends RecordedGroup {
     this.countState();
   }
 
-  protected release(): void {
+  protected override release(): void {
     for (const id of [...this.members.keys()]) this.setMember(id, undefined);
     for (const id of [...this.targets.keys()]) this.setTarget(id, undefined);
   }
@@ -114,15 +112,11 @@ export class ShareGroup extends RecordedGroup {
     this.topics.add(member.topics, by);
     let bytes = targetBytes(member.assigned) + member.clientId.length + (member.rackId?.length ?? 0);
     for (const topic of member.topics) bytes += topic.length;
-    this.usage.bytes += by * bytes;
+    this.grow(by * bytes);
     this.journal?.push(() => this.countMember(member, by === 1 ? -1 : 1));
   }
 
   private setTarget(id: string, target: AssignedPartitions | undefined): void {
-    const before = this.targets.get(id);
-    if (target === undefined) this.targets.delete(id);
-    else this.targets.set(id, target);
-    this.usage.bytes += targetBytes(target) - targetBytes(before);
-    this.journal?.push(() => this.setTarget(id, before));
+    this.putSized(this.targets, id, target, targetBytes);
   }
 }

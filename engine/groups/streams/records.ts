@@ -27,6 +27,7 @@ import type { Reader } from '../../protocol/reader.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import { requireTexts } from '../consumer/records.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
+import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import { memberState, type StreamsMemberAssignment, type StreamsMemberMetadata } from './member.ts';
 import { compareTexts, eachTask, listsOf, type StreamsTask, type TaskIds, type Tasks, taskOf } from './tasks.ts';
 import type { Topology } from './topology.ts';
@@ -42,12 +43,6 @@ export interface GroupEpoch {
   /** What Apache Kafka's plugin has of descriptions. These two are only passed on. */
   readonly storedDescriptionTopologyEpoch: number;
   readonly failedDescriptionTopologyEpoch: number;
-}
-
-/** The epoch that the targets belong to, and when they were decided: 0 if the next ones may follow at once. */
-export interface TargetEpoch {
-  readonly epoch: number;
-  readonly atMs: number;
 }
 
 interface ValueByPart {
@@ -78,18 +73,11 @@ export const streamsCodecs: { readonly [Part in StreamsPart]: PartCodec<ValueByP
     },
   },
   member: { keyType: 19, names: 'member', encode: encodeMember, decode: decodeMember },
-  targetEpoch: {
-    keyType: 20,
-    names: 'group',
-    encode: (writer, { epoch, atMs }) => {
-      const value = { assignmentEpoch: epoch, assignmentTimestamp: BigInt(atMs) };
-      encodeStreamsGroupTargetAssignmentMetadataValue(writer, value, 0);
-    },
-    decode: (reader) => {
-      const { assignmentEpoch, assignmentTimestamp } = decodeStreamsGroupTargetAssignmentMetadataValue(reader, 0);
-      return { epoch: assignmentEpoch, atMs: Number(assignmentTimestamp) };
-    },
-  },
+  targetEpoch: targetEpochCodec(
+    20,
+    encodeStreamsGroupTargetAssignmentMetadataValue,
+    decodeStreamsGroupTargetAssignmentMetadataValue,
+  ),
   target: {
     keyType: 21,
     names: 'member',

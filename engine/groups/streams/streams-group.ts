@@ -1,10 +1,11 @@
 import type { GroupUsage } from '../classic-group.ts';
 import { Counts } from '../consumer/counts.ts';
 import { RecordedGroup } from '../recorded-group.ts';
+import type { TargetEpoch } from '../target-epoch.ts';
 import { streamsLimits } from './limits.ts';
 import { isReconciled, newMember, noAssignment, type StreamsMember } from './member.ts';
 import type { Holders } from './reconcile.ts';
-import type { GroupEpoch, StreamsRecord, TargetEpoch } from './records.ts';
+import type { GroupEpoch, StreamsRecord } from './records.ts';
 import { noTasks, type StreamsTask, type TaskRole, type Tasks } from './tasks.ts';
 import { inputsOf, type Topology, topologyBytes } from './topology.ts';
 
@@ -47,13 +48,10 @@ export class StreamsGroup extends RecordedGroup implements Holders {
   private readonly activeTasks = new Counts();
   /** Role and name of the tasks on each process. */
   private readonly processes = new Map<string, Counts>();
-  private readonly usage: GroupUsage;
   private reconciled = 0;
-  private bytes = 0;
 
   constructor(id: string, usage: GroupUsage) {
-    super(id, usage.streams);
-    this.usage = usage;
+    super(id, usage, usage.streams);
     this.countState();
   }
 
@@ -125,20 +123,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
   }
 
   setReport(id: string, report: OffsetReport | undefined): void {
-    const before = this.reports.get(id);
-    if (report === undefined) this.reports.delete(id);
-    else this.reports.set(id, report);
-    this.grow(reportBytes(report) - reportBytes(before));
-    this.journal?.push(() => this.setReport(id, before));
-  }
-
-  protected release(): void {
-    this.grow(-this.bytes);
-  }
-
-  private grow(bytes: number): void {
-    this.bytes += bytes;
-    this.usage.bytes += bytes;
+    this.putSized(this.reports, id, report, reportBytes);
   }
 
   private setHead(head: GroupEpoch): void {
@@ -165,11 +150,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
   }
 
   private setTarget(id: string, target: Tasks | undefined): void {
-    const before = this.targets.get(id);
-    if (target === undefined) this.targets.delete(id);
-    else this.targets.set(id, target);
-    this.grow(streamsLimits.taskBytes * ((target?.size ?? 0) - (before?.size ?? 0)));
-    this.journal?.push(() => this.setTarget(id, before));
+    this.putSized(this.targets, id, target, (tasks) => streamsLimits.taskBytes * (tasks?.size ?? 0));
   }
 
   private setMember(id: string, member: StreamsMember | undefined): void {

@@ -4,9 +4,9 @@
  * records and from what members report, so a new coordinator finds it again.
  */
 import { restartingEpoch } from '../consumer/member.ts';
+import type { TargetEpoch } from '../target-epoch.ts';
 import { streamsLimits } from './limits.ts';
 import type { StreamsMember } from './member.ts';
-import type { TargetEpoch } from './records.ts';
 import type { StreamsSettings } from './settings.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import type { StreamsTask, TaskRole, Tasks } from './tasks.ts';

@@ -1,3 +1,5 @@
+import { ReasonedError } from '../../base/reasoned-error.ts';
+
 /**
  * Why a cleaning ends early.
  * - stopped: it was told to stop, or its files are gone.
@@ -6,12 +8,6 @@
  */
 export type CleaningFaultReason = 'stopped' | 'corrupt' | 'too-large';
 
-export class CleaningFault extends Error {
+export class CleaningFault extends ReasonedError<CleaningFaultReason> {
   override readonly name = 'CleaningFault';
-  readonly reason: CleaningFaultReason;
-
-  constructor(reason: CleaningFaultReason, detail: string) {
-    super(detail);
-    this.reason = reason;
-  }
 }

@@ -153,6 +153,11 @@ export function isSensitive(type: ConfigType | undefined): boolean {
   return type === undefined || type === 'PASSWORD';
 }
 
+/** For the text of a BOOLEAN key that needs no check here. False if the key is not set. */
+export function isTrue(text: string | null | undefined): boolean {
+  return text?.trim().toLowerCase() === 'true';
+}
+
 /** The value as the engine reckons with it: 2^63 - 1 is Infinity, other LONGs are numbers. */
 export function toNumber(value: ConfigValue): number {
   if (typeof value === 'bigint') return value === longMax ? Number.POSITIVE_INFINITY : Number(value);

@@ -65,13 +65,8 @@ export class FetchResponseWriter {
   topic(bytes: Uint8Array, start: number, nameBytes: number, partitionCount: number): void {
     this.#leaveTopic();
     const writer = this.#writer;
-    if (this.#version >= topicIdsFrom) {
-      writer.copy(bytes, start, 16);
-    } else {
-      if (this.#compact) writer.uvarint(nameBytes + 1);
-      else writer.int16(nameBytes);
-      writer.copy(bytes, start, nameBytes);
-    }
+    if (this.#version >= topicIdsFrom) writer.copy(bytes, start, 16);
+    else writer.copyString(bytes, start, nameBytes, this.#compact);
     writer.count(partitionCount, this.#compact);
     this.#insideTopic = true;
   }

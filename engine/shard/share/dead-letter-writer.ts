@@ -4,7 +4,7 @@ import { ProduceCall, type ProducePort } from '../../broker/ports.ts';
 import type { InternalTopic } from '../../broker/services.ts';
 import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import { trim } from '../../metadata/config/types.ts';
+import { isTrue, trim } from '../../metadata/config/types.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/produce-request.js';
@@ -93,7 +93,7 @@ export class DeadLetterWriter {
       const mayCreate = values.boolean('errors.deadletterqueue.auto.create.topics.enable');
       return mayCreate ? null : `the topic ${topic} does not exist: create it with ${enableKey}=true`;
     }
-    const isEnabled = this.options.overridesOf(topicRow).get(enableKey)?.trim().toLowerCase() === 'true';
+    const isEnabled = isTrue(this.options.overridesOf(topicRow).get(enableKey));
     if (!isEnabled) return `the topic ${topic} does not have ${enableKey}=true`;
     if (this.chainEnds(topicRow)) return null;
     return `${nameKey} leads from ${topic} in a circle, or through more than ${longestChain} topics`;

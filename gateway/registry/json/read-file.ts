@@ -1,6 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
-import { readJsonText } from '../../http/json-text.ts';
-import { InvalidSchema } from '../schema-format.ts';
+import { InvalidSchema, readSchemaJson } from '../schema-format.ts';
 import { isSchema, type JsonSchema } from './node.ts';
 
 /** Schemas with more levels are refused, because code that works on schemas calls itself for each level. */
@@ -8,19 +6,10 @@ const mostLevels = 200;
 
 /** Reads a schema's text. Numbers keep their digits. Throws InvalidSchema. */
 export function readJsonFile(text: string): JsonSchema {
-  const value = parsed(text);
+  const value = readSchemaJson(text);
   if (!isSchema(value)) throw new InvalidSchema('a JSON Schema is an object, true or false');
   checkLevels(value, 0);
   return value;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return readJsonText(text.replace(/^\uFEFF/, ''), 'the schema');
-  } catch (error) {
-    if (error instanceof HttpError) throw new InvalidSchema(error.message);
-    throw error;
-  }
 }
 
 function checkLevels(value: unknown, level: number): void {

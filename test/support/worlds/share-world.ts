@@ -9,7 +9,7 @@ import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import type { ShareAcknowledgeResponse } from '#engine/protocol/generated/share-acknowledge-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
-import { progressQuestion, readProgress, type ShareProgress } from '#engine/protocol/share-progress.ts';
+import { progressField, type ShareProgress } from '#engine/protocol/share-progress.ts';
 import { type StateSummary, shareStateTopic } from '#engine/protocol/share-state.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { fetchMessage, produceMessage, versions } from '../clients/messages.ts';
@@ -161,9 +161,9 @@ export class ShareWorld {
 
   async progress(): Promise<ShareProgress | null> {
     const topics = [{ topicId: queue.id, partitions: [{ partitionIndex: 0 }] }];
-    const request = { groupId, memberId: '', topics, unknownTaggedFields: progressQuestion };
+    const request = { groupId, memberId: '', topics, unknownTaggedFields: progressField.question };
     const { responses } = await this.call<ShareAcknowledgeResponse>(apiKey.ShareAcknowledge, 2, request);
-    return readProgress(responses[0]!.partitions[0]!.unknownTaggedFields);
+    return progressField.read(responses[0]!.partitions[0]!.unknownTaggedFields);
   }
 
   /** Lets time pass, and takes the answers that come of it. */

@@ -4,6 +4,7 @@ import { compare, repair, type TierView } from '../../../../cli/remote/compare.t
 import { restoreEpochStep } from '../../../../engine/base/restore.ts';
 import { markedSegmentId } from '../../../../engine/base/segment-mark.ts';
 import { AivenLayout } from '../../../../engine/buckets/aiven/aiven-layout.ts';
+import { borrowedMetadata } from '../../../../engine/buckets/custom-metadata.ts';
 import { Catalogue } from '../../../../engine/remote/catalogue.ts';
 import { type RemoteSegment, segmentState } from '../../../../engine/remote/segment-metadata.ts';
 import { idOf, sampleSegment } from '../../../support/samples/tiered-segments.ts';
@@ -41,11 +42,11 @@ function world() {
 }
 
 test('A repair removes old objects of this cluster that it does not list, and nothing else', async () => {
-  const { clock, bucket, store, write, run } = world();
+  const { clock, bucket, write, run } = world();
   const listed = await write(own('listed'));
   const begunMeanwhile = { ...(await write(own('begun'))), state: segmentState.copyStarted };
   const lender = await write(own('lender'));
-  const borrower = { ...listed, segmentId: idOf('b'), customMetadata: store.borrow(lender, 'tier/', 'aiven') };
+  const borrower = { ...listed, segmentId: idOf('b'), customMetadata: borrowedMetadata(lender, 'tier/', 'aiven') };
   await write(idOf('by Apache Kafka'));
   await write(markedSegmentId(idOf('other cluster'), idOf('other'), 2));
   await write(markedSegmentId(idOf('restored under the same id'), clusterId, restoreEpochStep + 2));

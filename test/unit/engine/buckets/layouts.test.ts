@@ -5,7 +5,7 @@ import type { SegmentStore } from '../../../../engine/base/segment-store.ts';
 import { AivenLayout } from '../../../../engine/buckets/aiven/aiven-layout.ts';
 import { decodeChunkSizes, encodeChunkSizes } from '../../../../engine/buckets/aiven/chunk-sizes.ts';
 import { KeyRing } from '../../../../engine/buckets/aiven/key-ring.ts';
-import { decodeCustomMetadata } from '../../../../engine/buckets/custom-metadata.ts';
+import { borrowedMetadata, decodeCustomMetadata } from '../../../../engine/buckets/custom-metadata.ts';
 import { LocalLayout } from '../../../../engine/buckets/local-layout.ts';
 import { bytesOf, idOf, sampleSegment } from '../../../support/samples/tiered-segments.ts';
 import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
@@ -75,8 +75,8 @@ for (const [name, open] of Object.entries(layouts)) {
       await lender.copy(segment, content);
       const before = await keysIn(bucket);
       const names = { topic: 'restored', topicId: idOf('new'), partition: 0, segmentId: idOf('other') };
-      const first = { ...segment, ...names, customMetadata: store.borrow(segment, lender.prefix, lender.layout) };
-      const second = { ...first, customMetadata: store.borrow(first, store.prefix, store.layout) };
+      const first = { ...segment, ...names, customMetadata: borrowedMetadata(segment, lender.prefix, lender.layout) };
+      const second = { ...first, customMetadata: borrowedMetadata(first, store.prefix, store.layout) };
       for (const borrowed of [first, second]) {
         await store.delete(borrowed);
         assert.deepEqual(await keysIn(bucket), before);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Uuid } from '#engine/base/brands.ts';
 import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
+import { borrowedMetadata } from '../../../../engine/buckets/custom-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
 import { TierWorld } from '../../../support/worlds/tier-world.ts';
 
@@ -256,7 +257,7 @@ test('a bucket that refuses to delete does not stop the copies', async () => {
 test('a borrowed segment leaves the catalogue, and its objects stay', async () => {
   const world = await worldWith(1);
   const [own] = world.segments;
-  const customMetadata = world.store.borrow(own, world.store.prefix, 'local');
+  const customMetadata = borrowedMetadata(own, world.store.prefix, 'local');
   const borrowed = { ...own, topicId: 'AAAAAAAAAAAAAAAAAAAAAg', customMetadata };
   await world.topic.append(0, finishedEvents(borrowed).map(encodeRemoteEvent));
   await world.run(1);

@@ -5,7 +5,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeGroupsResponse } from '#engine/protocol/generated/describe-groups-response.js';
 import type { PastRebalance } from '#engine/protocol/group-calls.ts';
-import { historyQuestion, readHistory } from '#engine/protocol/rebalance-history.ts';
+import { historyField } from '#engine/protocol/rebalance-history.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 const nobody = { count: 0, names: [] };
@@ -25,9 +25,9 @@ function brokerWith(codeOf: (groupId: string) => number): FakeBroker {
   return broker;
 }
 
-async function describe(broker: FakeBroker, groups: readonly string[], unknownTaggedFields = historyQuestion) {
+async function describe(broker: FakeBroker, groups: readonly string[], unknownTaggedFields = historyField.question) {
   const answer = await broker.call(apiKey.DescribeGroups, 6, { groups, unknownTaggedFields });
-  return (answer as DescribeGroupsResponse).groups.map((group) => readHistory(group.unknownTaggedFields));
+  return (answer as DescribeGroupsResponse).groups.map((group) => historyField.read(group.unknownTaggedFields));
 }
 
 test('a client that asks for them gets the past rebalances of a group', async () => {

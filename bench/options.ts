@@ -209,9 +209,14 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     rate: Number(values.rate),
     logRoot: values['log-root'],
     largePages: false,
-    properties: Object.fromEntries(values.property.map((pair) => pair.split(/=(.*)/s).slice(0, 2))),
+    properties: readProperties(values.property),
     results: values.results ?? `results/${host}.jsonl`,
   });
+}
+
+/** From the words behind `--property`. */
+export function readProperties(pairs: readonly string[]): Record<string, string> {
+  return Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s).slice(0, 2)));
 }
 
 function checked(options: Options): Options {

@@ -35,7 +35,7 @@ export class BenchCluster {
   /** Leaves out the nodes that join `later`. */
   static async start(
     name: 'ours' | 'peer',
-    options: Options,
+    options: Pick<Options, 'logRoot' | 'properties'>,
     shape: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
     later: readonly number[] = [],
   ): Promise<BenchCluster> {

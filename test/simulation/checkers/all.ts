@@ -16,6 +16,8 @@ import { WatermarksRise } from './watermarks-rise.ts';
 
 /** Every invariant of a run. All are told all that is seen. */
 export class Checkers {
+  /** Off in runs of hours, whose whole history would not fit. */
+  isOn = true;
   readonly logs = new LogsMatch();
   readonly leaders = new OneLeaderAnEpoch();
   readonly committed = new CommittedStays();
@@ -38,6 +40,6 @@ export class Checkers {
 
   /** Tells each checker that wants to know. */
   tell(how: (checker: Checker) => void): void {
-    for (const checker of this.all) how(checker);
+    if (this.isOn) for (const checker of this.all) how(checker);
   }
 }

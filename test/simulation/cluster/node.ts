@@ -148,7 +148,7 @@ export class SimulatedNode {
     });
     this.observed = { nodeId: this.id, life: life.number, shadow: new LogShadow() };
     const watch = new LogWatch(this.#world, this.observed, quorum);
-    await watch.open();
+    if (checkers.isOn) await watch.open();
     if (this.observed.shadow.end.endOffset < this.#lastEnd) coverage.count('log shorter after a restart');
     if (quorum.storage.election?.leaderId === this.id) coverage.count('leader starts again');
     if (this.#setup.dataPartitions > 0) {

@@ -1,0 +1,52 @@
+/** `npm run soak`: three nodes under a light load of every kind for hours. Exits with 1 if anything grows. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { exitOnSignals } from '../children.ts';
+import { readProperties } from '../options.ts';
+import { leastBeats } from './level.ts';
+import { judge, saverOf } from './outcome.ts';
+import { RealStage } from './real-stage.ts';
+import { Soak } from './soak.ts';
+
+const usage = `usage: npm run soak -- [options]
+  --minutes N      how long it runs (240); growth is judged in runs of more than ${leastBeats / 60}
+  --out PATH       the chart is PATH.svg and the samples are PATH.json, both written as it runs (results/soak)
+  --log-root DIR   where the logs and the tier lie (the directory for temporary files)
+  --property k=v   for the nodes' server.properties; may be repeated
+`;
+
+try {
+  await main();
+} catch (error) {
+  if (!(error instanceof Error)) throw error;
+  process.stderr.write(`${error.message}\n`);
+  process.exit(2);
+}
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      help: { type: 'boolean', default: false },
+      minutes: { type: 'string', default: '240' },
+      out: { type: 'string', default: 'results/soak' },
+      'log-root': { type: 'string', default: tmpdir() },
+      property: { type: 'string', multiple: true, default: [] },
+    },
+  });
+  if (values.help) return void process.stdout.write(usage);
+  const minutes = Number(values.minutes);
+  if (!(minutes >= 1)) throw new Error(`--minutes takes a number of at least 1, not ${values.minutes}`);
+  exitOnSignals();
+  const save = saverOf(values.out, 'Node 1 of three under a load of every kind');
+  const root = mkdtempSync(join(values['log-root'], 'millrace-soak-'));
+  await using stage = await RealStage.start(root, readProperties(values.property));
+  process.once('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
+  const soak = new Soak(stage);
+  const { course } = soak;
+  process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the course so far.\n`);
+  await soak.run(minutes * 60_000, () => course.samples.length % 6 === 0 && save(course));
+  save(course);
+  judge(course);
+}

@@ -1,0 +1,104 @@
+/** A soak's cluster of three processes, with a directory as its tier. */
+import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '../../client/client.ts';
+import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { BenchCluster } from '../cluster/cluster.ts';
+import { cpuSeconds, residentMb } from '../process-stats.ts';
+import { type Link, lastingNode, type Stage, soakProperties } from './stage.ts';
+import { Setback } from './visitor.ts';
+
+const beatMs = 1000;
+const callTimeoutMs = 10_000;
+
+export class RealStage implements Stage, AsyncDisposable {
+  readonly beatMs = beatMs;
+  readonly hasPatterns = true;
+  readonly wallMs = Date.now;
+  readonly monotonicMs = (): number => performance.now();
+  readonly sleep = (ms: number): Promise<void> => sleep(Math.max(0, ms));
+  private readonly cluster: BenchCluster;
+  private readonly tier: string;
+  private last: { readonly atMs: number; readonly cpuSeconds: number } | null = null;
+
+  private constructor(cluster: BenchCluster, tier: string) {
+    this.cluster = cluster;
+    this.tier = tier;
+  }
+
+  /** Logs and tier lie in `root`. */
+  static async start(root: string, more: Readonly<Record<string, string>>): Promise<RealStage> {
+    const tier = join(root, 'tier');
+    mkdirSync(tier);
+    const properties = {
+      ...soakProperties(beatMs),
+      'rsm.config.storage.backend.class': 'io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage',
+      'rsm.config.storage.root': tier,
+      'metadata.log.segment.ms': '20000',
+      'metadata.log.max.snapshot.interval.ms': '20000',
+      'metadata.max.retention.ms': '60000',
+      'millrace.http.listeners': '',
+      ...more,
+    };
+    return new RealStage(await BenchCluster.start('ours', { logRoot: root, properties }), tier);
+  }
+
+  async link(clientId: string): Promise<Link> {
+    const bootstrap = `127.0.0.1:${this.cluster.targetOf(lastingNode).port}`;
+    const client = await connect({ bootstrap, clientId, callTimeoutMs }).catch(unanswered);
+    if (client === null) throw new Setback(`node ${lastingNode} takes no connection`);
+    return {
+      send: (node, key, newestVersion, request) => client.call(key, request, { node, newestVersion }).catch(unanswered),
+      close: () => client.close(),
+    };
+  }
+
+  async restart(node: number, isKilled: boolean): Promise<void> {
+    if (isKilled) this.cluster.kill(node);
+    await this.cluster.targetOf(node).stop(true);
+    await this.cluster.startNode(node);
+  }
+
+  /** Throws if the lasting node has ended. */
+  gauges(): Record<string, number> {
+    const { pid } = this.cluster.targetOf(lastingNode);
+    const [before, now] = [this.last, { atMs: performance.now(), cpuSeconds: cpuSeconds(pid) }];
+    this.last = now;
+    const busy = before === null ? null : (1e5 * (now.cpuSeconds - before.cpuSeconds)) / (now.atMs - before.atMs);
+    const { directory } = this.cluster.nodes[lastingNode - 1];
+    return {
+      'resident memory, MB': residentMb(pid).now,
+      descriptors: readdirSync(`/proc/${pid}/fd`).length,
+      ...(busy === null ? {} : { 'processor, %': busy }),
+      files: sizesIn(directory).length,
+      'metadata log, KB': kilobytesIn(join(directory, '__cluster_metadata-0')),
+      'tier, KB': kilobytesIn(this.tier),
+    };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.cluster.stop();
+  }
+}
+
+function unanswered(error: unknown): null {
+  if (error instanceof NoAnswer || error instanceof KafkaError) return null;
+  throw error;
+}
+
+/** Files and directories may go while they are counted. */
+function sizesIn(path: string): number[] {
+  try {
+    const found = statSync(path);
+    if (!found.isDirectory()) return [Math.min(found.size, found.blocks * 512)];
+    return [0, ...readdirSync(path).flatMap((name) => sizesIn(join(path, name)))];
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+function kilobytesIn(directory: string): number {
+  return sizesIn(directory).reduce((sum, size) => sum + size, 0) / 1000;
+}

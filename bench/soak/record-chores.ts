@@ -1,0 +1,144 @@
+/** The chores of a soak that write and read records. Each is one short visit of a client that is never seen again. */
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
+import { checksum } from '../../native-bindings/checksum.ts';
+import { keptBeats, lastingNode } from './stage.ts';
+import { expectNoError, type Place, Setback, type Visitor } from './visitor.ts';
+
+const timeoutMs = 5000;
+const value = new Uint8Array(200).fill(120);
+const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+/** The topics that last, with their keys. */
+export function lastingTopics(beatMs: number): Record<string, Record<string, string>> {
+  const kept = { 'retention.ms': String(keptBeats * beatMs) };
+  return {
+    events: kept,
+    table: { 'cleanup.policy': 'compact' },
+    delayed: { ...kept, 'millrace.delayed.delivery': 'true' },
+    tiered: { ...kept, 'remote.storage.enable': 'true', 'local.retention.ms': String(5 * beatMs) },
+  };
+}
+
+export async function createTopic(visitor: Visitor, name: string, keys: Record<string, string> = {}): Promise<void> {
+  const configs = Object.entries(keys).map(([key, text]) => ({ name: key, value: text }));
+  const topics = [{ name, numPartitions: name === 'events' ? 3 : 1, replicationFactor: 3, configs }];
+  const [made] = (await visitor.ask(lastingNode, apiKey.CreateTopics, 7, { topics, timeoutMs })).topics;
+  if (made.errorCode !== errorCode.TOPIC_ALREADY_EXISTS) expectNoError(`making ${name}`, made.errorCode);
+}
+
+interface Written {
+  readonly key?: string;
+  readonly isTombstone?: boolean;
+  readonly delayMs?: number;
+}
+
+interface Writer {
+  readonly producerId?: bigint;
+  readonly producerEpoch?: number;
+  readonly transactionalId?: string | null;
+}
+
+/** Answers the offset of the first record. A writer with an id writes only once. */
+export async function write(
+  visitor: Visitor,
+  { topic, partition, leader }: Place,
+  records: readonly Written[],
+  { transactionalId = null, ...identity }: Writer = {},
+): Promise<bigint> {
+  const sequence = identity.producerId === undefined ? {} : { ...identity, baseSequence: 0 };
+  const builder = new BatchBuilder({ ...sequence, isTransactional: transactionalId !== null });
+  for (const { key, isTombstone, delayMs } of records) {
+    const headers =
+      delayMs === undefined ? [] : [{ key: bytesOf('millrace.deliver-after'), value: bytesOf(`${delayMs}`) }];
+    builder.append(
+      visitor.stage.wallMs(),
+      key === undefined ? null : bytesOf(key),
+      isTombstone ? null : value,
+      headers,
+    );
+  }
+  const topicData = [{ name: topic, partitionData: [{ index: partition, records: builder.build(checksum) }] }];
+  const answer = await visitor.ask(leader, apiKey.Produce, 12, { transactionalId, acks: -1, timeoutMs, topicData });
+  const result = answer.responses[0]?.partitionResponses[0];
+  expectNoError(`writing to ${topic}`, result?.errorCode);
+  return result.baseOffset;
+}
+
+/** Waits for committed records from an offset on. It opens a fetch session, and abandons it. */
+async function read(visitor: Visitor, { topic, partition, leader }: Place, fetchOffset: bigint): Promise<void> {
+  const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 65_536 }] }];
+  const request = { replicaId: -1, maxWaitMs: 500, minBytes: 1, isolationLevel: 1, sessionEpoch: 0, topics };
+  await visitor.until(`records of ${topic}`, async () => {
+    const data = (await visitor.ask(leader, apiKey.Fetch, 12, request)).responses[0]?.partitions[0];
+    expectNoError(`reading ${topic}`, data?.errorCode);
+    return (data.records?.length ?? 0) > 0 ? true : undefined;
+  });
+}
+
+async function newWriter(visitor: Visitor, node: number, transactionalId: string | null): Promise<Required<Writer>> {
+  const request = { transactionalId, transactionTimeoutMs: 10_000 };
+  const answer = await visitor.ask(node, apiKey.InitProducerId, 4, request);
+  expectNoError('InitProducerId', answer.errorCode);
+  return { producerId: answer.producerId, producerEpoch: answer.producerEpoch, transactionalId };
+}
+
+export async function idempotentProducer(visitor: Visitor, turn: number): Promise<void> {
+  const place = await visitor.place('events', turn);
+  await read(visitor, place, await write(visitor, place, [{}, {}], await newWriter(visitor, place.leader, null)));
+}
+
+/** Most are committed, some are aborted, and a few are left to time out. */
+export async function transaction(visitor: Visitor, turn: number): Promise<void> {
+  const node = await visitor.coordinator('transaction', visitor.name);
+  const writer = { ...(await newWriter(visitor, node, visitor.name)), transactionalId: visitor.name };
+  await write(visitor, await visitor.place('table'), [{ key: `account-${turn % 5}` }], writer);
+  if (turn % 10 === 9) return;
+  const answer = await visitor.ask(node, apiKey.EndTxn, 5, { ...writer, committed: turn % 4 !== 3 });
+  expectNoError('EndTxn', answer.errorCode);
+}
+
+/** Some keys are written again and again; others come once and are deleted. */
+export async function compaction(visitor: Visitor, turn: number): Promise<void> {
+  const again = Array.from({ length: 10 }, (_, index) => ({ key: `key-${(turn + index) % 30}` }));
+  const once = [{ key: visitor.name }, { key: visitor.name, isTombstone: true }];
+  await write(visitor, await visitor.place('table'), [...again, ...once]);
+}
+
+export async function delayedRecord(visitor: Visitor): Promise<void> {
+  const place = await visitor.place('delayed');
+  const { beatMs } = visitor.stage;
+  const offset = await write(visitor, place, [{ delayMs: beatMs }, { delayMs: 15 * beatMs }]);
+  await visitor.stage.sleep(beatMs);
+  await read(visitor, place, offset + 2n);
+}
+
+/** Writes, and reads a record that is old enough to be in the tier alone. */
+export async function tier(visitor: Visitor): Promise<void> {
+  const place = await visitor.place('tiered');
+  await write(visitor, place, [{}, {}, {}]);
+  const timestamp = BigInt(visitor.stage.wallMs() - (keptBeats - 10) * visitor.stage.beatMs);
+  const topics = [{ name: place.topic, partitions: [{ partitionIndex: place.partition, timestamp }] }];
+  const answer = await visitor.ask(place.leader, apiKey.ListOffsets, 10, { replicaId: -1, topics, timeoutMs });
+  const found = answer.topics[0]?.partitions[0];
+  expectNoError('ListOffsets', found?.errorCode);
+  await read(visitor, place, found.offset);
+}
+
+/** Makes a topic and uses it. Deletes those of earlier visits, every other of which is tiered. */
+export async function passingTopic(visitor: Visitor, turn: number): Promise<void> {
+  const all = await visitor.ask(lastingNode, apiKey.Metadata, 12, { topics: null });
+  const topics = all.topics.filter(({ name }) => name?.startsWith('topic-')).map(({ name }) => ({ name }));
+  if (topics.length > 0) {
+    const { responses } = await visitor.ask(lastingNode, apiKey.DeleteTopics, 6, { topics, timeoutMs });
+    for (const deleted of responses) expectNoError('DeleteTopics', deleted.errorCode);
+  }
+  await createTopic(visitor, visitor.name, turn % 2 === 0 ? {} : lastingTopics(visitor.stage.beatMs).tiered);
+  const place = await visitor.place(visitor.name);
+  // The leader may hear of the topic later than the node that was asked.
+  const notYet = (error: unknown): undefined => {
+    if (!(error instanceof Setback)) throw error;
+  };
+  await read(visitor, place, await visitor.until('first write', () => write(visitor, place, [{}]).catch(notYet)));
+}

@@ -1,0 +1,86 @@
+/** A client of the soak. It has a name and connections of its own, and finds leaders and coordinators. */
+import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorName } from '../../engine/protocol/errors.ts';
+import { type Link, lastingNode, type Stage } from './stage.ts';
+
+/** A request was refused or not answered, as happens while a node restarts. */
+export class Setback extends Error {
+  override readonly name = 'Setback';
+}
+
+/** Throws Setback. */
+export function expectNoError(what: string, code: number | undefined): void {
+  if (code !== 0) throw new Setback(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
+}
+
+export interface Place {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly leader: number;
+}
+
+const mostTries = 20;
+const tryAgainMs = 500;
+
+/** All its calls throw Setback. */
+export class Visitor implements AsyncDisposable {
+  readonly stage: Stage;
+  readonly name: string;
+  private readonly link: Link;
+
+  private constructor(stage: Stage, name: string, link: Link) {
+    this.stage = stage;
+    this.name = name;
+    this.link = link;
+  }
+
+  static async arrive(stage: Stage, name: string): Promise<Visitor> {
+    return new Visitor(stage, name, await stage.link(name));
+  }
+
+  async ask<Key extends ApiKey>(
+    node: number,
+    key: Key,
+    version: number,
+    request: RequestOf<Key>,
+  ): Promise<ResponseOf<Key>> {
+    const answer = await this.link.send(node, key, version, request);
+    if (answer === null) throw new Setback(`node ${node} did not answer`);
+    return answer;
+  }
+
+  /** Repeats a step until it has a result. */
+  async until<T>(what: string, step: () => Promise<T | undefined>): Promise<T> {
+    for (let tries = 0; tries < mostTries; tries++) {
+      const result = await step();
+      if (result !== undefined) return result;
+      await this.stage.sleep(tryAgainMs);
+    }
+    throw new Setback(`no ${what} after ${mostTries} tries`);
+  }
+
+  /** The partitions of a topic take turns by `turn`. */
+  place(topic: string, turn = 0): Promise<Place> {
+    return this.until(`leader of ${topic}`, async () => {
+      const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
+      const [{ topicId, partitions }] = (await this.ask(lastingNode, apiKey.Metadata, 12, request)).topics;
+      const partition = turn % partitions.length;
+      const leader = partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
+      return leader < 0 ? undefined : { topic, topicId, partition, leader };
+    });
+  }
+
+  coordinator(of: 'group' | 'transaction', key: string): Promise<number> {
+    return this.until(`coordinator of ${key}`, async () => {
+      const request = { keyType: of === 'group' ? 0 : 1, coordinatorKeys: [key] };
+      const [found] = (await this.ask(lastingNode, apiKey.FindCoordinator, 4, request)).coordinators;
+      return found.errorCode === 0 ? found.nodeId : undefined;
+    });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.link.close();
+  }
+}

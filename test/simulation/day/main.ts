@@ -1,0 +1,20 @@
+/** A day of the soak's load in the simulator: `node test/simulation/day/main.ts [--hours 24] [--seed 1] [--out PATH]`. */
+import { parseArgs } from 'node:util';
+import { judge, saverOf } from '../../../bench/soak/outcome.ts';
+import { simulateSoak } from './simulated-stage.ts';
+
+const { values } = parseArgs({
+  options: {
+    hours: { type: 'string', default: '24' },
+    seed: { type: 'string', default: '1' },
+    out: { type: 'string', default: 'results/simulated-day' },
+  },
+});
+const [forMs, seed] = [Number(values.hours) * 3_600_000, Number(values.seed)];
+if (!(forMs > 0 && Number.isInteger(seed))) throw new Error('--hours takes a number above 0, and --seed a whole one');
+/** However long the run is, it has so many beats: in a day, one is a minute. */
+const beats = 1440;
+const save = saverOf(values.out, 'Three simulated nodes under a load of every kind');
+const course = await simulateSoak({ seed, forMs, beatMs: Math.max(1000, Math.round(forMs / beats)) });
+save(course);
+judge(course);

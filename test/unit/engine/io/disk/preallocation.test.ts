@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext, test } from 'node:test';
 import type { DiskFile } from '../../../../../engine/base/disk.ts';
 import { diskLimits } from '../../../../../engine/base/io-limits.ts';
+import type { RealFile } from '../../../../../engine/io/disk/real-file.ts';
 import { preallocate } from '../../../../../native-bindings/preallocate.ts';
 import { makeTempDir, removeTempDir } from '../../../../support/nodes/temp-dir.ts';
 import { until } from '../../../../support/nodes/until.ts';
@@ -70,7 +71,9 @@ describe('pages taken ahead', { skip }, () => {
     await growing.grow(file, 0, fastBytes / 2);
     assert.equal(growing.spareBytes('log'), 0);
     await growing.grow(file, fastBytes / 2, fastBytes);
-    await until(() => growing.spareBytes('log') > aheadBytes / 2);
+    // Each page that is taken sets the file's time, so all must be there before the file is aged.
+    await until(() => (file as RealFile).growth?.isUnderWay === false);
+    assert.ok(growing.spareBytes('log') > aheadBytes / 2);
     assert.ok(growing.spareBytes('log') <= aheadBytes);
     assert.ok(growing.read('log').equals(Buffer.alloc(1.5 * fastBytes, 7)));
     growing.age('log');

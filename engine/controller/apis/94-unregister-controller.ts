@@ -22,7 +22,7 @@ export function unregisterController(
     return answer({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
   }
   if (![...image.controllers()].some(([id]) => id === controllerId)) {
-    const errorMessage = `Controller ID ${controllerId} is not currently registered`;
+    const errorMessage = `Controller ID ${controllerId} is not currently registered.`;
     return answer({ throttleTimeMs: 0, errorCode: errorCode.CONTROLLER_ID_NOT_REGISTERED, errorMessage });
   }
   const record = { apiKey: recordKey.unregisterController, version: 0, message: { controllerId } };

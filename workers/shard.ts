@@ -131,6 +131,10 @@ class ShardThread {
       sharedMs,
       softwareVersion: manifest.version,
       patterns: new ClientPatterns((task) => this.jobs.tryPatterns(task)),
+      checkStores: async (wanted, keys) => {
+        const { storesProblem } = await import('../engine/io/tls/listener-material.ts');
+        return storesProblem(wanted, keys, this.tls.materials);
+      },
       assignPartitions: (assignor, task) => this.jobs.assignPartitions(assignor, task),
       assignTasks: (input) => this.jobs.assignTasks(input),
       random: new SystemRandom(),

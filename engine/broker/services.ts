@@ -29,6 +29,9 @@ import type { ShareServices } from './share/share-services.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
 import type { WatchServices } from './watch.ts';
 
+/** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
+export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;
+
 /** What the handlers of a shard can use. */
 export interface BrokerServices {
   readonly nodeId: NodeId;
@@ -103,6 +106,7 @@ export interface BrokerServices {
     answered: (response: Res | null) => void,
   ): void;
   readonly patterns: Patterns;
+  readonly checkStores?: CheckStores | undefined;
   /** Monotonic, and the same for all threads. */
   sharedMs(): number;
   /** The node's log directories, in the order of `log.dirs`. */

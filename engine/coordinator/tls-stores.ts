@@ -1,7 +1,6 @@
 import { type StatWatcher, unwatchFile, watchFile } from 'node:fs';
 import type { Logger } from '../base/logger.ts';
 import type { TlsMaterial, TlsSettings } from '../base/tls.ts';
-import { KeyStoreError } from '../io/tls/store-error.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
@@ -46,11 +45,7 @@ export class TlsStores {
 
   /** Throws ConfigError or KeyStoreError, because a node does not start without its certificates. */
   async load(): Promise<void> {
-    for (const listener of this.listeners) {
-      const settings = this.settingsOf(listener);
-      this.watch(settings);
-      this.materials.set(listener, await this.read(listener, settings));
-    }
+    for (const listener of this.listeners) this.materials.set(listener, await this.read(listener));
   }
 
   /** Call this for each committed image. */
@@ -71,22 +66,13 @@ export class TlsStores {
     this.watched.clear();
   }
 
-  /** Throws ConfigError. */
-  private settingsOf(listener: string): TlsSettings {
+  private async read(listener: string): Promise<TlsMaterial> {
     const values = listenerValues(this.effective, listener);
     principalRules(values.text('ssl.principal.mapping.rules'));
-    return tlsSettings(textsOf(values));
-  }
-
-  private async read(listener: string, settings: TlsSettings): Promise<TlsMaterial> {
+    this.watch(tlsSettings(textsOf(values)));
     // Loaded only if a listener uses TLS.
-    const { loadMaterial } = await import('../io/tls/load-material.ts');
-    const material = await loadMaterial(settings);
-    const isServed = this.options.config.listeners.some((endpoint) => endpoint.listener === listener);
-    if (isServed && material.key === null) {
-      throw new KeyStoreError(`listener ${listener} uses TLS and has no certificate: set ssl.keystore.location`);
-    }
-    return material;
+    const { listenerMaterial } = await import('../io/tls/listener-material.ts');
+    return listenerMaterial(this.effective, listener, this.materials.get(listener));
   }
 
   private watch({ keyStore, trustStore }: TlsSettings): void {
@@ -108,12 +94,9 @@ export class TlsStores {
     const { logger, renewed } = this.options;
     if (this.isClosed) return;
     try {
-      const settings = this.settingsOf(listener);
-      this.watch(settings);
-      const material = await this.read(listener, settings);
+      const material = await this.read(listener);
       const before = this.materials.get(listener);
       if (JSON.stringify(material) === JSON.stringify(before) || this.isClosed) return;
-      if (before !== undefined) await this.checkNames(listener, before, material);
       this.materials.set(listener, material);
       renewed(listener, material);
       logger.info({ listener }, 'new connections use new certificates');
@@ -121,16 +104,5 @@ export class TlsStores {
       const reason = (error as Error).message;
       logger.error({ listener, reason }, 'the new certificates cannot be used; the old ones stay in use');
     }
-  }
-
-  /** Throws KeyStoreError if the new certificate has other names than the old one. */
-  private async checkNames(listener: string, before: TlsMaterial, after: TlsMaterial): Promise<void> {
-    if (before.chain === null || after.chain === null) return;
-    const values = listenerValues(this.effective, listener);
-    const { checkSameNames } = await import('../io/tls/same-names.ts');
-    checkSameNames(before.chain, after.chain, {
-      subject: values.boolean('ssl.allow.dn.changes'),
-      alternatives: values.boolean('ssl.allow.san.changes'),
-    });
   }
 }

@@ -105,6 +105,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     },
     sharedMs: environment.sharedMs,
     patterns: environment.patterns ?? noPatterns,
+    checkStores: environment.checkStores,
     ...authentication({
       ...{ clock: environment.clock, logger, digests: environment.digests, tokenChecker: environment.tokenChecker },
       credentials: parts.credentials,

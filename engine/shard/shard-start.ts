@@ -7,6 +7,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Patterns } from '../base/patterns.ts';
 import type { Random } from '../base/random.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
+import type { CheckStores } from '../broker/services.ts';
 import type { ConnectionMoves } from '../connections/moved-connection.ts';
 import type { AssignedPartitions, AssignmentTask } from '../groups/consumer/assign/types.ts';
 import type { TaskAssignment, TaskTargets } from '../groups/streams/sticky.ts';
@@ -81,6 +82,8 @@ export interface ShardEnvironment {
   readonly softwareVersion?: string;
   /** Without it, every regular expression of a client is refused. */
   readonly patterns?: Patterns;
+  /** Without it, stores that are set at run time are accepted unread. */
+  readonly checkStores?: CheckStores | undefined;
   /** Computes assignments of large consumer groups on a background thread. Without it, the shard does that itself. */
   readonly assignPartitions?: (
     assignor: string,

@@ -186,12 +186,14 @@ describe('a node whose listeners use TLS', () => {
     const setting = (path: string): string[] => ['--set', `listener.name.open.ssl.keystore.location=${path}`];
     const file = ['--server', closed, '--command-config', alice];
     const configure = (path: string) => millrace('config', 'broker', '1', ...setting(path), ...file);
-    await configure(certificates.keyStore('other', hosts));
-    await isLogged('ssl.allow.dn.changes', 1);
+    await assert.rejects(configure(certificates.keyStore('other', hosts)), /ssl\.allow\.dn\.changes/);
+    await assert.rejects(configure(join(directory, 'missing.pem')), /listener OPEN cannot be used: cannot read/);
     const renewed = join(makeTempDir(), 'renewed.pem');
     copyFileSync(certificates.keyStore('node', hosts), renewed);
     await configure(renewed);
     await isLogged('"listener":"OPEN","msg":"new connections use new certificates', 2);
+    copyFileSync(certificates.keyStore('other', hosts), renewed);
+    await isLogged('ssl.allow.dn.changes', 1);
     await admin.listTopics();
     assert.equal(hasEnded, false);
     await millrace('topic', 'list', '--server', open, '--command-config', anonymous);

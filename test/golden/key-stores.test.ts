@@ -1,7 +1,7 @@
 /** Compares key stores, names of certificates and mapping rules with Java's. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it, type TestContext } from 'node:test';
 import { makeCertificate } from '../../cli/certificates/issue.ts';
@@ -150,8 +150,8 @@ describe('certificates are treated as in Java', () => {
     it(name, (t) => (requireApacheKafka(t) ? run(t) : undefined));
   };
 
-  asJava('reads the key and its chain from what keytool writes, now and before Java 8u301', async () => {
-    for (const name of ['key-new.jks', 'key-old.jks']) {
+  asJava('reads the key and its chain from what keytool writes, now, before Java 8u301, and as JKS', async () => {
+    for (const name of ['key-new.jks', 'key-old.jks', 'key-java.jks']) {
       const entry = await readKeyStore(store(name));
       assert.equal(entry?.key, key);
       assert.equal(entry?.chain, `${certificate}${authority.certificate}`);
@@ -159,7 +159,7 @@ describe('certificates are treated as in Java', () => {
   });
 
   asJava('reads trust stores that hold only certificates', async () => {
-    for (const name of ['trust-new.jks', 'trust-old.jks']) {
+    for (const name of ['trust-new.jks', 'trust-old.jks', 'trust-java.jks']) {
       assert.deepEqual(await readTrustStore(store(name)), [authority.certificate]);
     }
   });
@@ -168,7 +168,28 @@ describe('certificates are treated as in Java', () => {
     assert.deepEqual(await readTrustStore(store('key-new.jks')), [new X509Certificate(certificate).toString()]);
   });
 
-  asJava('says what is wrong: the password, the lack of one, and how to convert the old format', async () => {
+  asJava('a JKS key may have a password of its own, and what the store trusts is read without any', async () => {
+    const entry = await readKeyStore({ ...store('both-java.jks'), keyPassword: 'schlüssel 键' });
+    assert.deepEqual(entry, { key, chain: `${certificate}${authority.certificate}` });
+    assert.deepEqual(await readTrustStore(store('both-java.jks', null)), [authority.certificate, certificate]);
+  });
+
+  asJava('a JKS file that is cut short or has a changed byte is refused, or read as it was', async () => {
+    const whole = readFileSync(join(directory, 'key-java.jks'));
+    for (let at = 0; at < whole.length; at += 3) {
+      for (const bytes of [whole.subarray(0, at), whole.with(at, whole[at]! ^ 0x81)]) {
+        writeFileSync(join(directory, 'damaged.jks'), bytes);
+        await assert.rejects(readKeyStore(store('damaged.jks')), KeyStoreError, `at ${at}`);
+        // Without the password nothing shows a change in an alias or a date.
+        const unchecked = await readKeyStore({ ...store('damaged.jks', null), keyPassword: 'changeit' }).catch(
+          (e) => e,
+        );
+        assert.ok(unchecked instanceof KeyStoreError || unchecked.key === key, `at ${at}: ${unchecked}`);
+      }
+    }
+  });
+
+  asJava('says what is wrong: the password, the lack of one, and how to convert JCEKS', async () => {
     const refused = (name: string, password: string | null, message: RegExp): Promise<void> =>
       assert.rejects(
         readKeyStore(store(name, password)),
@@ -177,7 +198,10 @@ describe('certificates are treated as in Java', () => {
     await refused('key-new.jks', 'wrong', /the password of .*key-new\.jks is wrong/);
     await refused('key-old.jks', 'wrong', /the password of .*key-old\.jks is wrong/);
     await refused('key-new.jks', null, /needs a password/);
-    await refused('key-java.jks', 'changeit', /keytool -importkeystore -srckeystore .*key-java\.jks/);
+    await refused('key-java.jks', 'wrong', /the password of .*key-java\.jks is wrong/);
+    await refused('key-java.jks', null, /needs a password/);
+    await refused('both-java.jks', 'changeit', /ssl\.key\.password is wrong or missing/);
+    await refused('key.jceks', 'changeit', /keytool -importkeystore .* -srckeystore .*key\.jceks/);
     await refused('trust-new.jks', 'changeit', /has no private key/);
   });
 

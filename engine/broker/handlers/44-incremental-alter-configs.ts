@@ -1,5 +1,6 @@
 import { configOperation, configResourceType } from '../../metadata/config/codes.ts';
 import { keyOfResource, type NamedResource, repeatedResources } from '../../metadata/config/repeated-resources.ts';
+import { resolveBroker } from '../../metadata/config/resolve.ts';
 import {
   applyConfigOperation,
   validateBrokerConfigChange,
@@ -66,7 +67,7 @@ async function alter(request: Request, services: BrokerServices): Promise<Uint8A
     const result =
       malformed(resource, repeated.has(resource), isOfLoggers) ??
       refused(resource, request.access) ??
-      decideHere(resource, services, isOfLoggers);
+      (await decideHere(resource, services, isOfLoggers));
     if (result !== null) own.set(resource, result);
   }
   if (own.size === 0) return forward();
@@ -120,11 +121,11 @@ function inOrder(
 }
 
 /** Null if the controller decides. */
-function decideHere(
+async function decideHere(
   resource: Resource,
-  services: Pick<BrokerServices, 'nodeId' | 'config'>,
+  services: BrokerServices,
   isIncremental: boolean,
-): Result | null {
+): Promise<Result | null> {
   const { resourceType, resourceName, configs } = resource;
   const isLogger = isIncremental && resourceType === configResourceType.brokerLogger;
   const isBroker = resourceType === configResourceType.broker;
@@ -132,7 +133,7 @@ function decideHere(
   const isOfAll = isBroker && resourceName === '';
   const problem =
     (isOfAll ? null : nodeProblem(resourceName, services.nodeId, isLogger)) ??
-    (isLogger ? null : ownProblem(configs, services, isIncremental, isOfAll));
+    (isLogger ? null : await ownProblem(configs, services, isIncremental, isOfAll));
   if (problem !== null) return resultFor(resource, errorCode.INVALID_REQUEST, problem);
   if (!isLogger) return null;
   const refused = validateLoggerChanges(configs);
@@ -145,12 +146,12 @@ function decideHere(
  * Why this broker could not run with the new values of its own configs or of all brokers', or that the kind of change
  * does not exist. The controller refuses operations that a key does not allow.
  */
-function ownProblem(
+async function ownProblem(
   configs: readonly Change[],
-  { config }: Pick<BrokerServices, 'config'>,
+  { config, checkStores }: BrokerServices,
   isIncremental: boolean,
   isOfAll: boolean,
-): string | null {
+): Promise<string | null> {
   const state = config();
   const before = isOfAll ? state.dynamic.clusterWide : state.dynamic.ofBroker;
   const wanted = new Map(isIncremental ? before : []);
@@ -160,7 +161,14 @@ function ownProblem(
     if (applied.value === null) wanted.delete(name);
     else wanted.set(name, applied.value);
   }
-  return validateBrokerConfigChange(state, wanted, !isOfAll);
+  const problem = validateBrokerConfigChange(state, wanted, !isOfAll);
+  const keys = [...configs.map(({ name }) => name), ...(isIncremental ? [] : before.keys())];
+  if (problem !== null || isOfAll || checkStores === undefined || !keys.some(isOfTls)) return problem;
+  return checkStores(resolveBroker(state.fixed, { ...state.dynamic, ofBroker: wanted }), keys);
+}
+
+function isOfTls(key: string): boolean {
+  return key.includes('.ssl.');
 }
 
 function nodeProblem(name: string, nodeId: number, isLogger: boolean): string | null {

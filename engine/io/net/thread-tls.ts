@@ -13,40 +13,40 @@ export type HandshakeRefused = (listener: string, client: string, reason: string
  * that this node connects to has a client. Both are made when they are first used.
  */
 export class ThreadTls {
-  readonly #materials: Map<string, TlsMaterial>;
-  readonly #refused: HandshakeRefused;
-  readonly #servers = new Map<string, TlsServer>();
-  readonly #clients = new Map<string, TlsClient>();
+  readonly materials: Map<string, TlsMaterial>;
+  private readonly refused: HandshakeRefused;
+  private readonly servers = new Map<string, TlsServer>();
+  private readonly clients = new Map<string, TlsClient>();
 
   constructor(materials: ReadonlyMap<string, TlsMaterial>, refused: HandshakeRefused) {
-    this.#materials = new Map(materials);
-    this.#refused = refused;
+    this.materials = new Map(materials);
+    this.refused = refused;
   }
 
   /** Undefined: the listener does not use TLS. */
   serverOf(listener: string): TlsServer | undefined {
-    const material = this.#materials.get(listener);
-    const known = this.#servers.get(listener);
+    const material = this.materials.get(listener);
+    const known = this.servers.get(listener);
     if (known !== undefined || material === undefined) return known;
-    const made = new TlsServer(material, (client, reason) => this.#refused(listener, client, reason));
-    this.#servers.set(listener, made);
+    const made = new TlsServer(material, (client, reason) => this.refused(listener, client, reason));
+    this.servers.set(listener, made);
     return made;
   }
 
   /** Undefined: connections to this listener do not use TLS. */
   clientOf(listener: string): TlsClient | undefined {
-    const material = this.#materials.get(listener);
-    const known = this.#clients.get(listener);
+    const material = this.materials.get(listener);
+    const known = this.clients.get(listener);
     if (known !== undefined || material === undefined) return known;
     const made = new TlsClient(material);
-    this.#clients.set(listener, made);
+    this.clients.set(listener, made);
     return made;
   }
 
   /** New connections use the new certificates. */
   renew(listener: string, material: TlsMaterial): void {
-    this.#materials.set(listener, material);
-    this.#servers.get(listener)?.renew(material);
-    this.#clients.get(listener)?.renew(material);
+    this.materials.set(listener, material);
+    this.servers.get(listener)?.renew(material);
+    this.clients.get(listener)?.renew(material);
   }
 }

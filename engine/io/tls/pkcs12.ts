@@ -1,17 +1,13 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { DerError, type Element, element, elementsOf, octetsOf, oidOf } from './der.ts';
 import { boundedCount, decrypt, pbkdf2Key, pkcs12Bytes } from './password-based.ts';
+import { WrongPassword } from './store-error.ts';
 
 /** What a PKCS#12 file holds: keys as PKCS#8, certificates as DER. */
 export interface Pkcs12Content {
   readonly keys: readonly { readonly id: string; readonly der: Uint8Array }[];
   /** `id`: the id of the key that the certificate belongs to; empty for other certificates. */
   readonly certificates: readonly { readonly id: string; readonly der: Uint8Array }[];
-}
-
-/** The password of the store is wrong. */
-export class WrongPassword extends Error {
-  override readonly name = 'WrongPassword';
 }
 
 const data = '1.2.840.113549.1.7.1';

@@ -2,3 +2,8 @@
 export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError';
 }
+
+/** The password of a store or of its key is wrong. */
+export class WrongPassword extends Error {
+  override readonly name = 'WrongPassword';
+}

@@ -2,9 +2,10 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import type { StoreSettings } from '../../base/tls.ts';
 import { DerError } from './der.ts';
+import { jksMagic, readJks, unsealedKey } from './jks.ts';
 import { pemBlocks } from './pem.ts';
-import { type Pkcs12Content, readPkcs12, WrongPassword } from './pkcs12.ts';
-import { KeyStoreError } from './store-error.ts';
+import { type Pkcs12Content, readPkcs12 } from './pkcs12.ts';
+import { KeyStoreError, WrongPassword } from './store-error.ts';
 
 /** A private key, and the chain of its certificates without the root. */
 export interface KeyEntry {
@@ -14,12 +15,12 @@ export interface KeyEntry {
 
 /** Far above any real store. By mistake, a path may name a log of gigabytes. */
 const mostBytes = 16 * 1024 * 1024;
-/** The first bytes of the Java platform's own formats, JKS and JCEKS. */
-const javaFormats = [0xfeedfeed, 0xcececece];
+const jceksMagic = 0xcececece;
 const isSequence = 0x30;
 
 interface Content {
-  readonly keys: readonly { readonly key: KeyObject; readonly certificate: X509Certificate | undefined }[];
+  /** A key is opened only when it is needed: a key store that serves as trust store comes without the key's password. */
+  readonly keys: readonly { readonly key: () => KeyObject; readonly certificate: X509Certificate | undefined }[];
   readonly certificates: readonly X509Certificate[];
   /** Whether a certificate belongs to a key of the store, or leads to one that does. */
   readonly isOfKey: (certificate: X509Certificate) => boolean;
@@ -43,7 +44,7 @@ export async function readKeyStore(settings: StoreSettings): Promise<KeyEntry | 
   const { key, certificate } = entry;
   if (certificate === undefined) throw new KeyStoreError(`${where} has no certificate for its private key`);
   const chain = chainOf(certificate, content.certificates);
-  return { key: key.export({ type: 'pkcs8', format: 'pem' }).toString(), chain: chain.join('') };
+  return { key: key().export({ type: 'pkcs8', format: 'pem' }).toString(), chain: chain.join('') };
 }
 
 /**
@@ -65,17 +66,21 @@ export async function readTrustStore(settings: StoreSettings): Promise<string[] 
 async function readStore(settings: StoreSettings, path: string): Promise<Content> {
   const bytes = await contentOf(path);
   const start = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
-  if (javaFormats.includes(start)) {
+  if (start === jceksMagic) {
     throw new KeyStoreError(
-      `${path} is in a format of the Java platform's own (JKS). Convert it: keytool -importkeystore -srckeystore ${path} -destkeystore ${path}.p12 -deststoretype PKCS12`,
+      `${path} is a JCEKS store, which Millrace does not read. Convert it: keytool -importkeystore -srcstoretype JCEKS -srckeystore ${path} -destkeystore ${path}.p12 -deststoretype PKCS12`,
     );
   }
   const { password, keyPassword } = settings;
-  if (bytes[0] !== isSequence) return pemContent(bytes.toString('latin1'), keyPassword ?? password, path);
+  const isJks = start === jksMagic;
+  if (!isJks && bytes[0] !== isSequence) return pemContent(bytes.toString('latin1'), keyPassword ?? password, path);
   try {
+    if (isJks) return jksContent(bytes, settings, path);
     return pkcs12Content(await readPkcs12(bytes, password, keyPassword ?? password));
   } catch (error) {
-    if (error instanceof DerError) throw new KeyStoreError(`${path} is not a readable PKCS#12 file: ${error.message}`);
+    if (error instanceof DerError) {
+      throw new KeyStoreError(`${path} is not a readable ${isJks ? 'JKS' : 'PKCS#12'} file: ${error.message}`);
+    }
     if (!(error instanceof WrongPassword)) throw error;
     throw new KeyStoreError(password === null ? `${path} needs a password` : `the password of ${path} is wrong`);
   }
@@ -93,19 +98,44 @@ async function contentOf(path: string): Promise<Buffer> {
   }
 }
 
+function jksContent(bytes: Buffer, { password, keyPassword }: StoreSettings, path: string): Content {
+  const { keys, trusted } = readJks(bytes, password);
+  const certificateOf = (der: Uint8Array) => parsed(() => new X509Certificate(der), `a certificate in ${path}`);
+  const chains = keys.map(({ chain }) => chain.map(certificateOf));
+  const entries = keys.map(({ sealed }, index) => ({
+    key: () => jksKey(sealed, keyPassword ?? password, path),
+    certificate: chains[index]![0],
+  }));
+  const ofKeys = new Set(chains.flat());
+  const certificates = [...ofKeys, ...trusted.map(certificateOf)];
+  return { keys: entries, certificates, isOfKey: (certificate) => ofKeys.has(certificate) };
+}
+
+function jksKey(sealed: Uint8Array, password: string | null, path: string): KeyObject {
+  if (password === null) throw new KeyStoreError(`${path} needs a password`);
+  try {
+    return privateKeyOf(unsealedKey(sealed, password));
+  } catch (error) {
+    const cause = error instanceof WrongPassword ? 'ssl.key.password is wrong or missing' : (error as Error).message;
+    throw new KeyStoreError(`the private key in ${path} cannot be read: ${cause}`);
+  }
+}
+
+function privateKeyOf(der: Uint8Array): KeyObject {
+  return createPrivateKey({ key: Buffer.from(der), format: 'der', type: 'pkcs8' });
+}
+
 function pkcs12Content({ keys, certificates }: Pkcs12Content): Content {
   const read = certificates.map(({ id, der }) => ({ id, certificate: new X509Certificate(der) }));
   const all = read.map(({ certificate }) => certificate);
-  const entries = keys.map(({ der }) =>
-    entryOf(createPrivateKey({ key: Buffer.from(der), format: 'der', type: 'pkcs8' }), all),
-  );
+  const entries = keys.map(({ der }) => entryOf(privateKeyOf(der), all));
   const ofKeys = new Set(entries.flatMap(({ certificate }) => (certificate ? chainOf(certificate, all) : [])));
   return { keys: entries, certificates: all, isOfKey: (certificate) => ofKeys.has(certificate) };
 }
 
 function pemContent(text: string, password: string | null, where: string): Content {
   const blocks = pemBlocks(text);
-  if (blocks.length === 0) throw new KeyStoreError(`${where} has neither PEM texts nor a PKCS#12 store`);
+  if (blocks.length === 0) throw new KeyStoreError(`${where} has neither PEM texts nor a PKCS#12 or JKS store`);
   const certificates = blocks.flatMap(({ label, text: pem }) => {
     return label.endsWith('CERTIFICATE') ? [parsed(() => new X509Certificate(pem), `a certificate in ${where}`)] : [];
   });
@@ -131,14 +161,14 @@ function parsed<T>(parse: () => T, what: string): T {
 }
 
 function entryOf(key: KeyObject, certificates: readonly X509Certificate[]): Content['keys'][number] {
-  return { key, certificate: certificates.find((each) => each.checkPrivateKey(key)) };
+  return { key: () => key, certificate: certificates.find((each) => each.checkPrivateKey(key)) };
 }
 
-/** A certificate, followed by its issuers up to the root, as far as the store has them. */
+/** A certificate, followed by its issuers up to the root, as far as the store has them. A store may have one twice. */
 function chainOf(certificate: X509Certificate, all: readonly X509Certificate[]): X509Certificate[] {
   const chain = [certificate];
   for (let last = certificate; ; ) {
-    const issuer = all.find((each) => !chain.includes(each) && last.checkIssued(each));
+    const issuer = all.find((each) => last.checkIssued(each) && !chain.some(({ raw }) => raw.equals(each.raw)));
     if (issuer === undefined) return chain;
     chain.push(issuer);
     last = issuer;

@@ -74,7 +74,7 @@ ssl.keystore.certificate.chain | PASSWORD | null | | medium | per-broker | Certi
 ssl.keystore.key | PASSWORD | null | | medium | per-broker | Private key in PEM form, in place of a file.
 ssl.keystore.location | STRING | null | | medium | per-broker | File of the key store. A changed file is read again within seconds, and new connections get the new certificate.
 ssl.keystore.password | PASSWORD | null | | medium | per-broker | Password of the key store.
-ssl.keystore.type | STRING | JKS | | medium | per-broker, no effect | Form of the key store in Apache Kafka. Here the content decides: PEM or PKCS#12, which keytool writes. The Java platform's old format must be converted first.
+ssl.keystore.type | STRING | JKS | | medium | per-broker, no effect | Form of the key store in Apache Kafka. Here the content decides: PEM, PKCS#12 or JKS. JCEKS must be converted first.
 ssl.principal.mapping.rules | STRING | DEFAULT | | low | read-only | Rules that turn a certificate's distinguished name into a user name; the first that matches counts.
 ssl.protocol | STRING | TLSv1.3 | | medium | per-broker, no effect | TLS version that a context is made with.
 ssl.provider | STRING | null | | medium | per-broker, no effect | Security provider of the Java platform.

@@ -22,6 +22,8 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
  */
 public class KeyStores {
     private static final char[] PASSWORD = "changeit".toCharArray();
+    /** For the key of a store that has a trusted certificate, too. */
+    private static final char[] OTHER_PASSWORD = "schl\u00fcssel \u952e".toCharArray();
 
     public static void main(String[] args) throws Exception {
         Path directory = Path.of(args[0]);
@@ -37,6 +39,9 @@ public class KeyStores {
             write(directory.resolve("trust-" + age + ".jks"), "PKCS12", null, null, authority);
         }
         write(directory.resolve("key-java.jks"), "JKS", key, chain, null);
+        write(directory.resolve("trust-java.jks"), "JKS", null, null, authority);
+        write(directory.resolve("both-java.jks"), "JKS", key, chain, authority);
+        write(directory.resolve("key.jceks"), "JCEKS", key, chain, null);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             String[] words = line.split(" ");
@@ -67,7 +72,8 @@ public class KeyStores {
             throws Exception {
         KeyStore store = KeyStore.getInstance(type);
         store.load(null, PASSWORD);
-        if (key != null) store.setKeyEntry("node", key, PASSWORD, chain);
+        char[] keyPassword = trusted == null ? PASSWORD : OTHER_PASSWORD;
+        if (key != null) store.setKeyEntry("node", key, keyPassword, chain);
         if (trusted != null) store.setCertificateEntry("authority", trusted);
         try (OutputStream output = Files.newOutputStream(path)) {
             store.store(output, PASSWORD);

@@ -1,0 +1,96 @@
+/** JKS, the key store of Java before version 9, which is still Apache Kafka's default type. */
+import { hash, timingSafeEqual } from 'node:crypto';
+import { DerError, element, elementsOf, octetsOf, oidOf } from './der.ts';
+import { WrongPassword } from './store-error.ts';
+
+export const jksMagic = 0xfeedfeed;
+
+export interface JksContent {
+  /** `chain`: certificates as DER, the key's own one first. */
+  readonly keys: readonly { readonly sealed: Uint8Array; readonly chain: readonly Uint8Array[] }[];
+  readonly trusted: readonly Uint8Array[];
+}
+
+const entryTag = { key: 1, trusted: 2 } as const;
+const digestBytes = 20;
+const dateBytes = 8;
+/** The format mixes these words into the digest at the file's end. */
+const digestWords = Buffer.from('Mighty Aphrodite');
+const keyProtector = '1.3.6.1.4.1.42.2.17.1.1';
+
+class Fields {
+  private readonly bytes: Buffer;
+  at = 0;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+  }
+
+  take(length: number): Buffer {
+    if (length > this.bytes.length - this.at) throw new DerError('it is cut short');
+    this.at += length;
+    return this.bytes.subarray(this.at - length, this.at);
+  }
+
+  number(): number {
+    return this.take(4).readUInt32BE(0);
+  }
+
+  skipText(): void {
+    this.take(this.take(2).readUInt16BE(0));
+  }
+}
+
+/** Without a password the file is not checked for changes, as in Java. Throws DerError or WrongPassword. */
+export function readJks(bytes: Buffer, password: string | null): JksContent {
+  const fields = new Fields(bytes);
+  fields.number();
+  const version = fields.number();
+  if (version !== 1 && version !== 2) throw new DerError(`it has the unknown version ${version}`);
+  const certificate = (): Uint8Array => {
+    if (version === 2) fields.skipText();
+    return fields.take(fields.number());
+  };
+  const keys: JksContent['keys'][number][] = [];
+  const trusted: Uint8Array[] = [];
+  for (let entries = fields.number(); entries > 0; entries--) {
+    const tag = fields.number();
+    if (tag !== entryTag.key && tag !== entryTag.trusted) throw new DerError(`it has an unknown entry ${tag}`);
+    fields.skipText();
+    fields.take(dateBytes);
+    if (tag === entryTag.trusted) {
+      trusted.push(certificate());
+      continue;
+    }
+    const sealed = fields.take(fields.number());
+    const chain: Uint8Array[] = [];
+    for (let left = fields.number(); left > 0; left--) chain.push(certificate());
+    keys.push({ sealed, chain });
+  }
+  if (password !== null) {
+    const expected = digest(password, digestWords, bytes.subarray(0, fields.at));
+    if (!timingSafeEqual(expected, fields.take(digestBytes))) throw new WrongPassword();
+  }
+  return { keys, trusted };
+}
+
+/** A key as PKCS#8. It is stored as a salt, the key mixed with a chain of digests, and a check. */
+export function unsealedKey(sealed: Uint8Array, password: string): Uint8Array {
+  const [algorithm, octets] = elementsOf(element(sealed));
+  const id = oidOf(elementsOf(algorithm)[0]);
+  if (id !== keyProtector) throw new DerError(`its key is protected with the unknown algorithm ${id}`);
+  const stored = octetsOf(octets);
+  if (stored.length <= 2 * digestBytes) throw new DerError('its key is cut short');
+  const key = Buffer.from(stored.subarray(digestBytes, -digestBytes));
+  let mask = stored.subarray(0, digestBytes);
+  for (let at = 0; at < key.length; at++) {
+    if (at % digestBytes === 0) mask = digest(password, mask);
+    key[at]! ^= mask[at % digestBytes]!;
+  }
+  if (!timingSafeEqual(digest(password, key), stored.subarray(-digestBytes))) throw new WrongPassword();
+  return key;
+}
+
+function digest(password: string, ...parts: readonly Uint8Array[]): Uint8Array {
+  return hash('sha1', Buffer.concat([Buffer.from(password, 'utf16le').swap16(), ...parts]), 'buffer');
+}

@@ -1,0 +1,46 @@
+/** The certificates of a node's listeners, as a configuration names them. */
+import type { TlsMaterial } from '../../base/tls.ts';
+import type { EffectiveBrokerConfig } from '../../metadata/config/resolve.ts';
+import { listenerValues } from '../../security/protocols.ts';
+import { textsOf, tlsSettings } from '../../security/tls-settings.ts';
+import { loadMaterial } from './load-material.ts';
+import { checkSameNames } from './same-names.ts';
+import { KeyStoreError } from './store-error.ts';
+
+/** `before`: what the listener uses now, if it runs already. Throws ConfigError or KeyStoreError. */
+export async function listenerMaterial(
+  config: EffectiveBrokerConfig,
+  listener: string,
+  before?: TlsMaterial,
+): Promise<TlsMaterial> {
+  const values = listenerValues(config, listener);
+  const material = await loadMaterial(tlsSettings(textsOf(values)));
+  if (material.key === null && config.fixed.listeners.some((endpoint) => endpoint.listener === listener)) {
+    throw new KeyStoreError(`listener ${listener} uses TLS and has no certificate: set ssl.keystore.location`);
+  }
+  if (before?.chain && material.chain !== null) {
+    checkSameNames(before.chain, material.chain, {
+      subject: values.boolean('ssl.allow.dn.changes'),
+      alternatives: values.boolean('ssl.allow.san.changes'),
+    });
+  }
+  return material;
+}
+
+/** Why a change of `keys` to the configuration `wanted` cannot replace the stores in use; null if it can. */
+export async function storesProblem(
+  wanted: EffectiveBrokerConfig,
+  keys: readonly string[],
+  inUse: ReadonlyMap<string, TlsMaterial>,
+): Promise<string | null> {
+  for (const [listener, material] of inUse) {
+    const prefix = `listener.name.${listener.toLowerCase()}.ssl.`;
+    if (!keys.some((key) => key.startsWith(prefix))) continue;
+    try {
+      await listenerMaterial(wanted, listener, material);
+    } catch (error) {
+      return `The new certificates of listener ${listener} cannot be used: ${(error as Error).message}`;
+    }
+  }
+  return null;
+}

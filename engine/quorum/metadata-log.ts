@@ -1,4 +1,5 @@
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
+import { ReasonedError } from '../base/reasoned-error.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { KraftUpgradeRefusal } from '../raft/types.ts';
 
@@ -17,14 +18,8 @@ export type MetadataLogErrorReason =
   | 'backlogged';
 
 /** An append that did not happen. No record of it was replayed. */
-export class MetadataLogError extends Error {
+export class MetadataLogError extends ReasonedError<MetadataLogErrorReason> {
   override readonly name = 'MetadataLogError';
-  readonly reason: MetadataLogErrorReason;
-
-  constructor(reason: MetadataLogErrorReason, message: string) {
-    super(message);
-    this.reason = reason;
-  }
 }
 
 /** `__cluster_metadata-0` as its writers see it: the replicated log of one Raft quorum. */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import { checkpointFileNames, parseOffsetCheckpoint } from '../../engine/log/checkpoints.ts';
 import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
@@ -19,7 +20,7 @@ import { eventually } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../support/worlds/compaction-model.ts';
-import { finished, logFixture, openTestLog } from '../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog } from '../support/worlds/log-fixture.ts';
 import { realDisk } from '../support/worlds/real-disk.ts';
 
 const tools = new ApacheTools();
@@ -53,7 +54,7 @@ test('DumpLogSegments reads cleaned segments: every codec, transactions, tombsto
     assert.equal(report.status, 'cleaned', report.detail);
   }
   const batches = await batchesOf(log);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   const directory = join(root, 'topic-0');
   const said = await dump(directory, '.log', '--deep-iteration', '--print-data-log');
   const offsets = [...said.matchAll(/^\| offset: (\d+) .*keySize/gm)].map(([, offset]) => Number(offset));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import { checkpointFileNames, parseOffsetCheckpoint } from '../../engine/log/checkpoints.ts';
 import type { PartitionLog } from '../../engine/log/partition-log.ts';
 import { parsePartitionMetadata } from '../../engine/log/partition-metadata.ts';
@@ -31,7 +32,7 @@ import { oldRecords } from '../support/samples/old-batches.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { CompactionModel, recordsIn } from '../support/worlds/compaction-model.ts';
-import { finished, logFixture, type ManualClock, openTestLog, testBatch } from '../support/worlds/log-fixture.ts';
+import { logFixture, type ManualClock, openTestLog, testBatch } from '../support/worlds/log-fixture.ts';
 import { realDisk } from '../support/worlds/real-disk.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
@@ -90,7 +91,7 @@ async function filledRoot(t: TestContext, fill: (log: PartitionLog, clock: Manua
   fixture.clock.nowMs = Date.now() - 60_000;
   const log = await openTestLog(realDisk(root), fixture, { config, topicId });
   await fill(log, fixture.clock);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   return root;
 }
 
@@ -126,7 +127,7 @@ async function cleanedByBoth(t: TestContext, ours: string): Promise<{ ours: Uint
   const log = await openTestLog(disk, fixture, { config, topicId, recoveryPoint: 1 << 20, highWatermark: 1 << 20 });
   const report = await cleanTestLog(log, jobsOver(disk), Date.now());
   assert.equal(report.status, 'cleaned', report.detail);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   assert.equal(report.cleanedOffset, cleanedOffset(theirs));
 
   return { ours: batchesIn(ours), apache: batchesIn(theirs) };
@@ -164,7 +165,7 @@ test("a log of the old formats cleaned here and by Apache Kafka's cleaner holds 
     const batches = [...(await oldRecords(0, 0, 600, 70)), ...(await oldRecords(1, 600, 1200, 50))];
     for (const batch of [...batches, testBatch({ baseOffset: 1200, valueBytes: segmentBytes })]) {
       log.stage(batch, 0, batch.length);
-      await finished((done) => log.submit(done));
+      await completed((done) => log.submit(done));
     }
   });
   const { ours, apache } = await cleanedByBoth(t, root);

@@ -13,20 +13,13 @@ import { groupOffsets } from '../../client/groups.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { retryOf } from '../../client/retries.ts';
 import { TransactionWriter } from '../../client/transaction-writer.ts';
+import { smallGroups } from '../support/apache/plain-node.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { patienceMs, until } from '../support/nodes/until.ts';
 
 const properties = {
-  'transaction.state.log.replication.factor': '1',
-  'transaction.state.log.min.isr': '1',
-  'transaction.state.log.num.partitions': '1',
-  'offsets.topic.replication.factor': '1',
-  'offsets.topic.num.partitions': '1',
-  'group.initial.rebalance.delay.ms': '0',
-  'share.coordinator.state.topic.replication.factor': '1',
-  'share.coordinator.state.topic.min.isr': '1',
-  'share.coordinator.state.topic.num.partitions': '1',
+  ...smallGroups,
   'group.share.min.heartbeat.interval.ms': '100',
   'group.share.heartbeat.interval.ms': '100',
 };

@@ -3,7 +3,7 @@
  * every field, apart from ids, ports, paths, times and the wording about refused records.
  */
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -16,12 +16,10 @@ import type { MetadataResponse } from '#engine/protocol/generated/metadata-respo
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { comparable } from '../support/apache/answer-differences.ts';
-import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
-import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { useBothBrokers } from '../support/apache/both-brokers.ts';
 import { answerOf, type ComparedNode, comparedNode } from '../support/apache/compared-node.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
-import { startMillrace } from '../support/nodes/millrace.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 import { changingCases, differentialCases } from './differential-cases.ts';
 import { severalFaults } from './several-faults.ts';
@@ -32,24 +30,7 @@ const properties = {
   ...smallGroups,
 };
 
-let apache: ApacheKafka | undefined;
-let nodes: readonly [ComparedNode, ComparedNode] | undefined;
-const cleanUps: (() => Promise<void>)[] = [];
-
-before(async () => {
-  if (!requireApacheKafka({ skip: () => {} })) return;
-  const [theirs, ours] = await Promise.all([
-    startApacheKafka({ properties }),
-    startMillrace({ properties }, { after: (run) => cleanUps.push(run) }),
-  ]);
-  apache = theirs;
-  nodes = [await populate(theirs.port, theirs.logDirectory), await populate(ours.port, ours.directory)];
-});
-
-after(async () => {
-  await apache?.stop();
-  for (const cleanUp of cleanUps) await cleanUp();
-});
+const brokersFor = useBothBrokers(properties, populate);
 
 /** Topics a (3 partitions, records in 0 and 1) and b (2 partitions, compacted). */
 async function populate(port: number, logDirectory: string): Promise<ComparedNode> {
@@ -114,11 +95,9 @@ byApi.set('What changes topics, in this order', [...changingCases]);
 
 for (const [name, cases] of byApi) {
   test(`${name}: the same answers to ${cases.length} requests`, async (t) => {
-    if (nodes === undefined) {
-      requireApacheKafka(t);
-      return;
-    }
-    const [theirs, ours] = nodes;
+    const both = brokersFor(t);
+    if (both === null) return;
+    const { theirs, ours } = both;
     for (const one of cases) {
       await t.test(one.label, async () => {
         const expected = await answerOf(theirs, one);
@@ -161,11 +140,9 @@ async function sessionOf(node: ComparedNode): Promise<unknown[]> {
 }
 
 test('a fetch session goes the same way, step by step', async (t) => {
-  if (nodes === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
-  const [theirs, ours] = nodes;
+  const both = brokersFor(t);
+  if (both === null) return;
+  const { theirs, ours } = both;
   assert.deepEqual(await sessionOf(ours), await sessionOf(theirs));
 });
 
@@ -200,11 +177,9 @@ async function producersOf(node: ComparedNode): Promise<unknown> {
 }
 
 test('idempotent producers: ids of their own, duplicates and gaps, what partitions know of them', async (t) => {
-  if (nodes === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
-  const [theirs, ours] = nodes;
+  const both = brokersFor(t);
+  if (both === null) return;
+  const { theirs, ours } = both;
   assert.deepEqual(await producersOf(ours), await producersOf(theirs));
 });
 
@@ -259,10 +234,8 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
 }
 
 test('of several partitions the same ones get batches within small limits, and nobody waits longer', async (t) => {
-  if (nodes === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
-  const [theirs, ours] = nodes;
+  const both = brokersFor(t);
+  if (both === null) return;
+  const { theirs, ours } = both;
   assert.deepEqual(await fetchWithin(ours), await fetchWithin(theirs));
 });

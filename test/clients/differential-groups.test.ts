@@ -5,18 +5,16 @@
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GroupTopic } from '#engine/groups/consumer/group-topics.ts';
 import { metadataHash } from '#engine/groups/consumer/metadata-hash.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
-import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
-import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
+import { useBothBrokers } from '../support/apache/both-brokers.ts';
 import { awaitCoordinator, Listener, type Told } from '../support/apache/group-listener.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
-import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { consumerCourseStories } from './consumer-course-stories.ts';
 import { consumerGroupStories } from './consumer-group-stories.ts';
@@ -51,20 +49,11 @@ const properties = {
   ...streamsProperties,
 };
 
-let apache: ApacheKafka | undefined;
-let ours: Millrace | undefined;
-let topicIds: readonly ReadonlyMap<string, string>[] = [];
-
-before(async () => {
-  if (!requireApacheKafka({ skip: () => {} })) return;
-  [apache, ours] = await Promise.all([startApacheKafka({ properties }), startMillrace({ properties })]);
-  topicIds = await Promise.all([apache, ours].map(({ port }) => populate(port)));
-});
-
-after(async () => {
-  await apache?.stop();
-  await ours?.[Symbol.asyncDispose]();
-});
+const brokersFor = useBothBrokers(properties, async (port, logDirectory) => ({
+  port,
+  logDirectory,
+  topicIds: await populate(port),
+}));
 
 /** Topics a and b with three partitions each; answers their ids when they have leaders and groups are served. */
 async function populate(port: number): Promise<Map<string, string>> {
@@ -105,12 +94,10 @@ async function tell(
 const stories = { ...groupStories, ...consumerGroupStories, ...consumerCourseStories, ...handOverStories };
 for (const [name, story] of Object.entries(stories)) {
   test(`${name}: every answer is Apache Kafka's`, async (t) => {
-    if (apache === undefined || ours === undefined) {
-      requireApacheKafka(t);
-      return;
-    }
-    const theirs = await tell(story, apache.port, topicIds[0]!);
-    const told = await tell(story, ours.port, topicIds[1]!);
+    const both = brokersFor(t);
+    if (both === null) return;
+    const theirs = await tell(story, both.theirs.port, both.theirs.topicIds);
+    const told = await tell(story, both.ours.port, both.ours.topicIds);
     for (const [index, [label, answer]] of theirs.entries()) assert.deepEqual(told[index], [label, answer]);
     assert.equal(told.length, theirs.length);
   });
@@ -118,14 +105,12 @@ for (const [name, story] of Object.entries(stories)) {
 
 const randomSeed = Number(process.env.MILLRACE_SEED ?? 1);
 test(`random courses of consumers, MILLRACE_SEED=${randomSeed}: every answer is Apache Kafka's`, async (t) => {
-  if (apache === undefined || ours === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
+  const both = brokersFor(t);
+  if (both === null) return;
   for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
     const course = (node: Listener): Promise<void> => new RandomCourse(node, seed).run(60);
-    const theirs = await tell(course, apache.port, topicIds[0]!);
-    const told = await tell(course, ours.port, topicIds[1]!);
+    const theirs = await tell(course, both.theirs.port, both.theirs.topicIds);
+    const told = await tell(course, both.ours.port, both.ours.topicIds);
     for (const [index, [label, answer]] of theirs.entries()) {
       assert.deepEqual(told[index], [label, answer], `seed ${seed}`);
     }
@@ -184,24 +169,20 @@ function inOneOrder(lines: readonly string[]): string[] {
 const order = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
 
 test('the offsets topic holds the records that Apache Kafka writes for the same requests', async (t) => {
-  if (apache === undefined || ours === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
+  const both = brokersFor(t);
+  if (both === null) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());
-  const theirs = await dump(tools, apache.logDirectory, topicIds[0]!);
+  const theirs = await dump(tools, both.theirs.logDirectory, both.theirs.topicIds);
   assert.ok(theirs.length > 50);
-  assert.deepEqual(await dump(tools, ours.directory, topicIds[1]!), theirs);
+  assert.deepEqual(await dump(tools, both.ours.logDirectory, both.ours.topicIds), theirs);
 });
 
 // These come last, because they create further topics.
 test(`streams groups, MILLRACE_SEED=${randomSeed}: answers and records are Apache Kafka's`, async (t) => {
-  if (apache === undefined || ours === undefined) {
-    requireApacheKafka(t);
-    return;
-  }
-  const twins = new Twins(await TestConnection.connect(apache.port), await TestConnection.connect(ours.port));
+  const both = brokersFor(t);
+  if (both === null) return;
+  const twins = new Twins(await TestConnection.connect(both.theirs.port), await TestConnection.connect(both.ours.port));
   t.after(() => twins.connections.map((connection) => connection.close()));
   const seeds = Array.from({ length: byLength(4, 150) }, (_, index) => randomSeed + index);
   await twins.prepare(seeds);

@@ -11,7 +11,7 @@ import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { type OauthProvider, startOauthProvider } from '../support/nodes/oauth-provider.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { eventually } from '../support/nodes/until.ts';
+import { eventually, untilAnswers } from '../support/nodes/until.ts';
 
 let node: Millrace;
 let root: string;
@@ -47,14 +47,7 @@ before(async () => {
       'millrace.audit.log': audit,
     },
   });
-  await eventually(
-    () =>
-      fetch(root).then(
-        () => true,
-        () => false,
-      ),
-    'the gateway listens',
-  );
+  await untilAnswers(root);
 });
 
 after(async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import {
   type CheckpointedOffset,
   checkpointFileNames,
@@ -17,7 +18,7 @@ import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { formatOffsetCheckpoint } from '../support/samples/offset-checkpoint.ts';
-import { appendTo, finished, logFixture, openTestLog, readFrom, testMarker } from '../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../support/worlds/log-fixture.ts';
 import { realDisk } from '../support/worlds/real-disk.ts';
 
 const dumpTool = 'org.apache.kafka.tools.DumpLogSegments';
@@ -34,7 +35,7 @@ async function appendMarker(log: PartitionLog, kind: 'abort' | 'commit', produce
   const marker = testMarker(kind, 7, { baseOffset, partitionLeaderEpoch: 5, producerId, producerEpoch: 0 });
   assert.equal(log.checkProducer(marker, 0, 'coordinator'), 'ok');
   log.stage(marker, 0, marker.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
 }
 
 /** Segments with every kind of batch: plain, idempotent, of transactions that were aborted, committed and left open. */
@@ -66,8 +67,8 @@ test("Apache's DumpLogSegments reads our segments, indexes and snapshots", async
   const log = await openTestLog(realDisk(root), logFixture(), { config });
   await fillLog(log);
   assert.ok(log.segmentCount >= 3);
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const directory = join(root, 'topic-0');
   const files = readdirSync(directory).sort();
   const named = (suffix: string) => files.filter((name) => name.endsWith(suffix)).map((name) => join(directory, name));
@@ -146,7 +147,7 @@ test("we go on with Apache Kafka's directory, and it with ours", async (t) => {
     const middle = await readFrom(log, 1500, 100_000);
     assert.ok(middle !== 'out-of-range' && middle.bytes.length > 1000);
     for (let i = 0; i < 10; i++) await appendTo(log, { timestampMs: Date.now() });
-    await finished((done) => log.close(done));
+    await completed((done) => log.close(done));
   }
 
   const again = await startApacheKafka({ logDirectory: root, format: false });

@@ -3,6 +3,7 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../../engine/security/acl-codes.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 import type { DifferentialCase } from './differential-cases.ts';
+import { anyAcl } from './rule-cases.ts';
 
 const everyone = 'User:ANONYMOUS';
 
@@ -264,16 +265,6 @@ const ofTransactions: readonly DifferentialCase[] = [
 
 /** With `firstRules`. */
 export const firstCases: readonly DifferentialCase[] = [...ofTopics, ...ofGroups, ...ofShareGroups, ...ofTransactions];
-
-const anyAcl = {
-  resourceTypeFilter: 1,
-  resourceNameFilter: null,
-  patternTypeFilter: 1,
-  principalFilter: null,
-  hostFilter: null,
-  operation: 1,
-  permissionType: 1,
-};
 
 /** With `lastRules` too. */
 export const lastCases: readonly DifferentialCase[] = [

@@ -4,17 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { CreateAclsResponse } from '#engine/protocol/generated/create-acls-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
-import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
-import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { type BothBrokers, useBothBrokers } from '../support/apache/both-brokers.ts';
 import { answerOf, type ComparedNode, comparedNode } from '../support/apache/compared-node.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
-import { startMillrace } from '../support/nodes/millrace.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { refusalsOfApache, refusalsOfMillrace } from './audited-refusals.ts';
@@ -31,28 +29,13 @@ const properties = {
   ...smallGroups,
 };
 
-let apache: ApacheKafka | undefined;
-let nodes: readonly [ComparedNode, ComparedNode] | undefined;
-const cleanUps: (() => Promise<void>)[] = [];
+const brokersFor = useBothBrokers(properties, prepare, { 'millrace.audit.log': auditLog });
 
-before(async () => {
-  if (!requireApacheKafka({ skip: () => {} })) return;
-  const [theirs, ours] = await Promise.all([
-    startApacheKafka({ properties }),
-    startMillrace(
-      { properties: { ...properties, 'millrace.audit.log': auditLog } },
-      { after: (run) => cleanUps.push(run) },
-    ),
-  ]);
-  apache = theirs;
-  nodes = [await populate(theirs.port, theirs.logDirectory), await populate(ours.port, ours.directory)];
-  for (const { port } of nodes) await addRules(port, firstRules);
-});
-
-after(async () => {
-  await apache?.stop();
-  for (const cleanUp of cleanUps) await cleanUp();
-});
+async function prepare(port: number, logDirectory: string): Promise<ComparedNode> {
+  const node = await populate(port, logDirectory);
+  await addRules(port, firstRules);
+  return node;
+}
 
 /** Creates the topics, including those of groups and transactions. */
 async function populate(port: number, logDirectory: string): Promise<ComparedNode> {
@@ -89,8 +72,7 @@ async function addRules(port: number, creations: readonly object[]): Promise<voi
   );
 }
 
-async function compare(cases: readonly DifferentialCase[]): Promise<void> {
-  const [theirs, ours] = nodes!;
+async function compare({ theirs, ours }: BothBrokers<ComparedNode>, cases: readonly DifferentialCase[]): Promise<void> {
   const differing: string[] = [];
   for (const one of cases) {
     const [expected, actual] = [await answerOf(theirs, one), await answerOf(ours, one)];
@@ -104,27 +86,32 @@ async function compare(cases: readonly DifferentialCase[]): Promise<void> {
 }
 
 test(`rules for topics, groups and transactional ids: the answers to ${firstCases.length} requests agree`, async (t) => {
-  if (requireApacheKafka(t)) await compare(firstCases);
+  const both = brokersFor(t);
+  if (both !== null) await compare(both, firstCases);
 });
 
 test('the audit logs agree: they have what the client attempted, and nothing that an answer only leaves out', async (t) => {
-  if (!requireApacheKafka(t)) return;
+  const both = brokersFor(t);
+  if (both === null) return;
   // Both logs are in order, so all earlier refusals are there when they have the last one.
   const last = 'secret-last';
   const request = { topics: [{ name: last }], allowAutoTopicCreation: false };
-  for (const node of nodes!) await answerOf(node, { key: apiKey.Metadata, version: 9, message: request });
-  const logs = (): [string[], string[]] => [refusalsOfMillrace(auditLog), refusalsOfApache(apache!.output())];
+  for (const node of [both.theirs, both.ours])
+    await answerOf(node, { key: apiKey.Metadata, version: 9, message: request });
+  const logs = (): [string[], string[]] => [refusalsOfMillrace(auditLog), refusalsOfApache(both.apache.output())];
   await until(() => logs().every((refusals) => refusals.includes(`DESCRIBE TOPIC ${last}`)));
   const [ours, theirs] = logs();
   assert.deepEqual(ours.sort(), theirs.sort());
 });
 
 test(`rules and quotas themselves: the answers to ${ruleCases.length} requests agree`, async (t) => {
-  if (requireApacheKafka(t)) await compare(ruleCases);
+  const both = brokersFor(t);
+  if (both !== null) await compare(both, ruleCases);
 });
 
 test(`no permissions on the cluster: the answers to ${lastCases.length} requests agree`, async (t) => {
-  if (!requireApacheKafka(t)) return;
-  for (const { port } of nodes!) await addRules(port, lastRules);
-  await compare(lastCases);
+  const both = brokersFor(t);
+  if (both === null) return;
+  for (const { port } of [both.theirs, both.ours]) await addRules(port, lastRules);
+  await compare(both, lastCases);
 });

@@ -15,14 +15,7 @@ let url: string;
 before(async () => {
   url = `http://127.0.0.1:${await freePort()}`;
   broker = await startBroker({ topics: ['users'], properties: { 'millrace.http.listeners': url } });
-  await eventually(
-    () =>
-      fetch(url).then(
-        () => true,
-        () => false,
-      ),
-    'the registry listens',
-  );
+  await untilAnswers(url);
 });
 after(() => broker?.stop());
 
@@ -101,7 +94,7 @@ in_header('header-avro', AvroSerializer(client, latest.schema.schema_str, conf=c
 in_header('header-protobuf', ProtobufSerializer(Status, client, conf), Status(code=7, message='no'))
 `;
 
-import { eventually } from '../support/nodes/until.ts';
+import { untilAnswers } from '../support/nodes/until.ts';
 
 test('Confluent’s Python client writes and reads Avro, JSON and Protobuf', async (t) => {
   const env = requireConfluentKafka(t);

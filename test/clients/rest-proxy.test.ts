@@ -9,7 +9,7 @@ import { type Broker, startBroker } from '../../embed/index.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { OffsetFetchResponse } from '../../engine/protocol/generated/offset-fetch-response.js';
 import { CallerClients } from '../../gateway/caller-clients.ts';
-import { Gateway } from '../../gateway/gateway.ts';
+import type { Gateway } from '../../gateway/gateway.ts';
 import { makeApplication } from '../../gateway/http/application.ts';
 import { Caller } from '../../gateway/http/caller.ts';
 import type { Route } from '../../gateway/http/route.ts';
@@ -19,6 +19,7 @@ import { Consumers } from '../../gateway/rest/v2/consumers.ts';
 import type { RestServices } from '../../gateway/rest/v2/topics.ts';
 import { groupRoutes } from '../../gateway/rest/v3/groups.ts';
 import { Payloads } from '../../gateway/shared/payloads.ts';
+import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';
 import { type Answer, testBodies } from './rest-bodies.ts';
@@ -30,14 +31,7 @@ const logger = new MemoryLogger();
 
 before(async () => {
   broker = await startBroker({ topics: { orders: { partitions: 2 } } });
-  gateway = await Gateway.start({
-    cluster: { bootstrap: broker.address },
-    callers: { bootstrap: broker.address, mechanisms: [] },
-    listeners: [{ host: '127.0.0.1', port: 0 }],
-    schemas: { name: '_schemas', replicationFactor: 3 },
-    version: '1.0.0',
-    logger,
-  });
+  gateway = await startGatewayBeside(broker.address, logger);
   root = `http://127.0.0.1:${gateway.ports[0]}`;
 });
 

@@ -7,7 +7,8 @@ function one(label: string, key: number, version: number, message: object): Diff
   return { label, key, version, message };
 }
 
-const everything = {
+/** The filter that all entries fit. */
+export const anyAcl = {
   resourceTypeFilter: 1,
   resourceNameFilter: null,
   patternTypeFilter: 1,
@@ -18,26 +19,26 @@ const everything = {
 };
 
 const filters: Readonly<Record<string, object>> = {
-  all: everything,
-  'a type': { ...everything, resourceTypeFilter: 3 },
-  'a name': { ...everything, resourceNameFilter: 'secret' },
+  all: anyAcl,
+  'a type': { ...anyAcl, resourceTypeFilter: 3 },
+  'a name': { ...anyAcl, resourceNameFilter: 'secret' },
   'what applies to a name': {
-    ...everything,
+    ...anyAcl,
     patternTypeFilter: 2,
     resourceTypeFilter: 2,
     resourceNameFilter: 'secret-orders',
   },
-  'what applies to all names': { ...everything, patternTypeFilter: 2, resourceNameFilter: '*' },
-  'prefixed ones': { ...everything, patternTypeFilter: 4 },
-  'literal ones': { ...everything, patternTypeFilter: 3 },
-  'a user': { ...everything, principalFilter: 'User:*' },
-  'a host': { ...everything, hostFilter: '10.0.0.1' },
-  'an operation': { ...everything, operation: 8 },
-  refusals: { ...everything, permissionType: 2 },
-  'an unknown type': { ...everything, resourceTypeFilter: 99 },
-  'an unknown pattern': { ...everything, patternTypeFilter: 0 },
-  'an unknown operation': { ...everything, operation: 99 },
-  'an unknown permission': { ...everything, permissionType: 9 },
+  'what applies to all names': { ...anyAcl, patternTypeFilter: 2, resourceNameFilter: '*' },
+  'prefixed ones': { ...anyAcl, patternTypeFilter: 4 },
+  'literal ones': { ...anyAcl, patternTypeFilter: 3 },
+  'a user': { ...anyAcl, principalFilter: 'User:*' },
+  'a host': { ...anyAcl, hostFilter: '10.0.0.1' },
+  'an operation': { ...anyAcl, operation: 8 },
+  refusals: { ...anyAcl, permissionType: 2 },
+  'an unknown type': { ...anyAcl, resourceTypeFilter: 99 },
+  'an unknown pattern': { ...anyAcl, patternTypeFilter: 0 },
+  'an unknown operation': { ...anyAcl, operation: 99 },
+  'an unknown permission': { ...anyAcl, permissionType: 9 },
 };
 
 const described = (title: string): DifferentialCase[] =>
@@ -144,15 +145,15 @@ export const ruleCases: readonly DifferentialCase[] = [
   ...described('after'),
   one('DeleteAcls', apiKey.DeleteAcls, 3, {
     filters: [
-      { ...everything, principalFilter: 'User:made', operation: 8 },
-      { ...everything, resourceNameFilter: 'made', patternTypeFilter: 2 },
-      { ...everything, resourceNameFilter: 'nothing' },
+      { ...anyAcl, principalFilter: 'User:made', operation: 8 },
+      { ...anyAcl, resourceNameFilter: 'made', patternTypeFilter: 2 },
+      { ...anyAcl, resourceNameFilter: 'nothing' },
     ],
   }),
   ...Object.entries(filters)
     .filter(([name]) => name.startsWith('an unknown') && name !== 'an unknown pattern')
     .map(([name, filter]) => one(`DeleteAcls with ${name}`, apiKey.DeleteAcls, 3, { filters: [filter] })),
-  one('DescribeAcls at last', apiKey.DescribeAcls, 3, everything),
+  one('DescribeAcls at last', apiKey.DescribeAcls, 3, anyAcl),
   ...alterations.map(([title, entity, ops]) =>
     one(`AlterClientQuotas of ${title}`, apiKey.AlterClientQuotas, 1, { entries: [{ entity, ops }] }),
   ),

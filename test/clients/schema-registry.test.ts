@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { type Broker, startBroker } from '../../embed/index.ts';
-import { Gateway } from '../../gateway/gateway.ts';
+import type { Gateway } from '../../gateway/gateway.ts';
+import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';
 
 const launcher = join(import.meta.dirname, '../../bin/millrace.js');
@@ -16,14 +17,7 @@ const gateways: Gateway[] = [];
 const logger = new MemoryLogger();
 
 const startGateway = async (): Promise<Gateway> => {
-  const gateway = await Gateway.start({
-    cluster: { bootstrap: broker.address },
-    callers: { bootstrap: broker.address, mechanisms: [] },
-    listeners: [{ host: '127.0.0.1', port: 0 }],
-    schemas: { name: '_schemas', replicationFactor: 3 },
-    version: '1.0.0',
-    logger,
-  });
+  const gateway = await startGatewayBeside(broker.address, logger);
   gateways.push(gateway);
   return gateway;
 };

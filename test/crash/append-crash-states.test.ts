@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { completed, promised } from '../../engine/base/promised.ts';
 import type { PartitionLog } from '../../engine/log/partition-log.ts';
 import type { AbortedTransaction } from '../../engine/log/transaction-index.ts';
 import { batchBaseOffset, batchSizeBytes } from '../../engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import {
-  answered,
-  finished,
   type LogFixture,
   logFixture,
   openTestLog,
@@ -56,17 +55,17 @@ class Workload {
   async turn(log: PartitionLog, disk: RecordingDisk<Mark>): Promise<void> {
     if (this.#random.oneIn(12)) this.#epoch++;
     for (let batches = 1 + this.#random.below(3); batches > 0; batches--) this.#stage(log);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
     disk.mark({ durableEnd: log.flushedOffset });
     if (this.#random.oneIn(4)) {
       const end = log.logEndOffset;
-      await finished((done) => log.flush(done));
+      await completed((done) => log.flush(done));
       assert.equal(log.flushedOffset, end);
       disk.mark({ durableEnd: end });
     }
     if (this.#random.oneIn(4)) {
       const bytes = new TextEncoder().encode(String(log.recoveryPoint));
-      await finished((done) => disk.replaceFile(checkpointFile, bytes, done));
+      await completed((done) => disk.replaceFile(checkpointFile, bytes, done));
     }
   }
 
@@ -165,7 +164,7 @@ async function checkProducers(log: PartitionLog, appended: readonly Appended[]):
     return [producerId, { lastSequence: entry.lastSequence, firstOffset: entry.currentTxnFirstOffset }] as const;
   });
   assert.deepEqual(new Map(actual), producers);
-  const found = await answered<readonly AbortedTransaction[]>((done) =>
+  const found = await promised<readonly AbortedTransaction[]>((done) =>
     log.abortedTransactions(0, log.logEndOffset, done),
   );
   assert.deepEqual(
@@ -179,7 +178,7 @@ async function checkAppend(log: PartitionLog): Promise<void> {
   const baseOffset = log.nextOffset;
   const bytes = testBatch({ baseOffset, partitionLeaderEpoch: 1000 });
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   const answer = await readFrom(log, baseOffset, 64);
   assert.ok(answer !== 'out-of-range');
   assert.ok(Buffer.from(bytes).equals(answer.bytes));

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import type { PartitionLog } from '../../engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset } from '../../engine/protocol/records/batch-view.ts';
 import { compression } from '../../native-bindings/compression.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, type ModelRecord, recordsIn } from '../support/worlds/compaction-model.ts';
-import { finished, type LogFixture, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
+import { type LogFixture, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
 import { type CrashState, crashStates, type Recorded, RecordingDisk } from '../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
@@ -76,8 +77,8 @@ async function filledDisk(fixture: LogFixture, random: SeededRandom): Promise<[S
     await model.append(log, fixture.clock.nowMs);
   }
   await model.endTransactions(log);
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   return [disk, model];
 }
 

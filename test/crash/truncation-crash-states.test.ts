@@ -1,10 +1,11 @@
 /** Power cuts while a log is cut that was durable as a whole, and after: what is left has no hole. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import type { PartitionLog } from '../../engine/log/partition-log.ts';
 import { batchBaseOffset, batchSizeBytes } from '../../engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
-import { appendTo, finished, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
@@ -29,11 +30,11 @@ async function cutLog() {
   const disk = new RecordingDisk<'cutting' | 'appending'>(new SimulatedDisk());
   const log = await openTestLog(disk, logFixture(), { config });
   while (log.segmentCount < 7) await appendTo(log, { valueBytes: 100 });
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   const { recoveryPoint, logEndOffset } = log;
   const cut = Math.floor(logEndOffset / 3);
   disk.mark('cutting');
-  await finished((done) => log.truncateTo(cut, done));
+  await completed((done) => log.truncateTo(cut, done));
   return { disk, log, cut, recoveryPoint };
 }
 

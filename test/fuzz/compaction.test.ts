@@ -1,6 +1,7 @@
 /** Cleanings of logs whose batches have good checksums and say anything else. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../engine/base/promised.ts';
 import { batchHeaderBytes, batchLayout } from '../../engine/protocol/batch-layout.ts';
 import { batchSizeBytes, sealBatch } from '../../engine/protocol/records/batch-view.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
@@ -8,7 +9,7 @@ import { compression } from '../../native-bindings/compression.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { CompactionModel } from '../support/worlds/compaction-model.ts';
-import { finished, logFixture, openTestLog } from '../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog } from '../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 const config = { cleanupCompact: true, cleanupDelete: false, segmentBytes: 1500, indexIntervalBytes: 200 };
@@ -44,8 +45,8 @@ async function filledFiles(random: SeededRandom): Promise<Readonly<Record<string
   const model = new CompactionModel(random, 10);
   for (let batches = 0; batches < 60; batches++) await model.append(log, 1_000_000 + batches);
   await model.endTransactions(log);
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   return disk.contents();
 }
 

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Field, Message } from '../../tools/generate/schema.ts';
 import { contains } from '../../tools/generate/version-range.ts';
+import { integerRanges } from '../support/samples/integer-ranges.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 export const sampleStyles = ['empty', 'null', 'least', 'greatest', 'tagged', 'full', 'random-1', 'random-2'] as const;
@@ -132,15 +133,6 @@ function tag(number: number, length: number): Sample {
 }
 
 const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
-
-const integerRanges: Record<string, readonly [bigint, bigint]> = {
-  int8: [-0x80n, 0x7fn],
-  int16: [-0x8000n, 0x7fffn],
-  uint16: [0n, 0xffffn],
-  int32: [-0x80000000n, 0x7fffffffn],
-  uint32: [0n, 0xffffffffn],
-  int64: [-0x8000000000000000n, 0x7fffffffffffffffn],
-};
 
 /** The schema's default, told independently of the generator. */
 function defaultValue(message: Message, field: Field): SampleValue {

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
+import { completed, promised } from '../../../engine/base/promised.ts';
 import { checkpointFileNames, cleanShutdownFileName, formatCleanShutdown } from '../../../engine/log/checkpoints.ts';
 import { defaultLogConfig } from '../../../engine/log/config.ts';
 import type { PartitionLog } from '../../../engine/log/partition-log.ts';
@@ -11,15 +12,7 @@ import { batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { formatOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
-import {
-  answered,
-  finished,
-  type LogFixture,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testBatch,
-} from '../../support/worlds/log-fixture.ts';
+import { type LogFixture, logFixture, openTestLog, readFrom, testBatch } from '../../support/worlds/log-fixture.ts';
 import { type CrashState, RecordingDisk } from '../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import type { RecordedLife } from './crash-life.ts';
@@ -95,7 +88,7 @@ class LogLife {
     const flushMessages = this.#random.oneIn(6) ? 1 : Number.MAX_SAFE_INTEGER;
     this.#log.setConfig({ ...defaultLogConfig, ...config, flushMessages });
     for (let batches = 1 + this.#random.below(3); batches > 0; batches--) this.#stage();
-    await finished((done) => this.#log.submit(done));
+    await completed((done) => this.#log.submit(done));
     if (flushMessages === 1) assert.equal(this.#log.flushedOffset, this.#log.logEndOffset);
     this.#log.setHighWatermark(this.#log.logEndOffset);
     this.#note({ durableEnd: this.#log.flushedOffset });
@@ -123,7 +116,7 @@ class LogLife {
 
   async #flush(isClosedNext = false): Promise<void> {
     const end = this.#log.logEndOffset;
-    await finished((done) => (isClosedNext ? this.#log.flushForClose(done) : this.#log.flush(done)));
+    await completed((done) => (isClosedNext ? this.#log.flushForClose(done) : this.#log.flush(done)));
     assert.equal(this.#log.flushedOffset, end);
     this.#note({ durableEnd: end });
   }
@@ -146,16 +139,16 @@ class LogLife {
     // Once in a while all is too old, and the log goes on empty.
     const retentionMs = this.#random.oneIn(4) ? 1000 : -1;
     this.#log.setConfig({ ...defaultLogConfig, ...config, retentionMs });
-    this.segmentsDeleted += await answered<number>((done) => this.#log.applyRetention(2_000_000, done));
+    this.segmentsDeleted += await promised<number>((done) => this.#log.applyRetention(2_000_000, done));
     if (retentionMs >= 0) assert.equal(this.#log.logStartOffset, this.#log.logEndOffset);
     if (this.#random.oneIn(2)) this.#fixture.clock.advance(config.retentionBytes * 1000);
   }
 
   async #stopAndStart(): Promise<void> {
     await this.#flush(true);
-    await finished((done) => this.#log.close(done));
+    await completed((done) => this.#log.close(done));
     await this.#checkpoint();
-    await finished((done) => this.#disk.replaceFile(cleanShutdownFileName, formatCleanShutdown(7), done));
+    await completed((done) => this.#disk.replaceFile(cleanShutdownFileName, formatCleanShutdown(7), done));
     await this.#open(false);
   }
 }
@@ -174,8 +167,8 @@ async function restart(disk: SimulatedDisk, marks: readonly LogMark[]): Promise<
   const baseOffset = log.nextOffset;
   const bytes = testBatch({ baseOffset, partitionLeaderEpoch: 900, count: 2, valueBytes: 10 });
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
-  await finished((done) => log.flush(done));
+  await completed((done) => log.submit(done));
+  await completed((done) => log.flush(done));
   await writeCheckpoints(disk, log);
   const { durableStart, highestStart } = marks.at(-1) ?? { durableStart: 0, highestStart: 0 };
   return {
@@ -190,10 +183,10 @@ async function openAsNodeDoes(disk: SimulatedDisk, fixture: LogFixture, through:
   const contents = disk.contents();
   const cleanShutdown = contents[cleanShutdownFileName] !== undefined;
   // As loadStorage does.
-  await finished((done) => through.syncDirectory('.', done));
+  await completed((done) => through.syncDirectory('.', done));
   if (cleanShutdown) {
-    await finished((done) => through.remove(cleanShutdownFileName, done));
-    await finished((done) => through.syncDirectory('.', done));
+    await completed((done) => through.remove(cleanShutdownFileName, done));
+    await completed((done) => through.syncDirectory('.', done));
   }
   return openTestLog(through, fixture, { cleanShutdown, ...checkpointed(contents, directory), config });
 }
@@ -204,7 +197,7 @@ async function writeCheckpoints(disk: Disk, log: PartitionLog): Promise<void> {
   for (const [name, offset] of Object.entries(offsets)) {
     const bytes = formatOffsetCheckpoint([{ topic, partition: 0, offset }]);
     const file = checkpointFileNames[name as keyof typeof offsets];
-    await finished((done) => disk.replaceFile(file, bytes, done));
+    await completed((done) => disk.replaceFile(file, bytes, done));
   }
 }
 
@@ -227,10 +220,10 @@ async function check(state: CrashState<LogMark>, appended: readonly Appended[]):
   await checkRecords(log, kept);
   const bytes = testBatch({ baseOffset: log.nextOffset, partitionLeaderEpoch: 1000 });
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   assert.equal(log.logEndOffset, logEndOffset + 1, 'the log goes on where it ended');
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const checked = checkPartitionFiles(partitionFilesOf(disk.contents(), directory), {
     isClosed: true,
     indexIntervalBytes: config.indexIntervalBytes,

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
 import type { LogConfig } from '../../../engine/base/log-config.ts';
+import { completed } from '../../../engine/base/promised.ts';
 import { Slices } from '../../../engine/base/slices.ts';
 import { LogCheckpoints } from '../../../engine/coordinator/log-checkpoints.ts';
 import {
@@ -24,7 +25,7 @@ import type { Partition } from '../../../engine/replica/partition.ts';
 import { ShardReplicas } from '../../../engine/replica/shard-replicas.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { appendSink } from '../../support/worlds/append-sink.ts';
-import { finished, type LogFixture, logFixture } from '../../support/worlds/log-fixture.ts';
+import { type LogFixture, logFixture } from '../../support/worlds/log-fixture.ts';
 import { firstDirectory, partitionState } from '../../support/worlds/partition-state.ts';
 import { lonelyReplication, unboundedMoves } from './lonely-replication.ts';
 
@@ -69,7 +70,7 @@ export class SmallNode {
     const node = new SmallNode('root' in disks ? [disks] : disks, topics, config);
     for (const directory of node.#directories) {
       // As loadStorage does.
-      await finished((done) => directory.disk.syncDirectory('.', done));
+      await completed((done) => directory.disk.syncDirectory('.', done));
       await readCleanShutdown(directory);
       await removeCleanShutdown(directory);
     }
@@ -192,7 +193,7 @@ export class SmallNode {
   async flush(topic: string, partition: number): Promise<number> {
     const { log } = this.partition(topic, partition);
     const endOffset = log.logEndOffset;
-    await finished((done) => log.flush(done));
+    await completed((done) => log.flush(done));
     this.partition(topic, partition).published.recoveryPoint();
     return endOffset;
   }

@@ -2,6 +2,7 @@
 import type { Field, Message } from '../../../tools/generate/schema.ts';
 import { contains } from '../../../tools/generate/version-range.ts';
 import type { Sample, SampleValue } from '../../golden/message-samples.ts';
+import { integerRanges } from '../../support/samples/integer-ranges.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { BatchMaker } from './batch-maker.ts';
 import { pick } from './target.ts';
@@ -269,12 +270,3 @@ export class RequestMaker {
 function isSeldomSet(name: string): boolean {
   return /transactionalId/i.test(name);
 }
-
-const integerRanges: Readonly<Record<string, readonly [bigint, bigint]>> = {
-  int8: [-0x80n, 0x7fn],
-  int16: [-0x8000n, 0x7fffn],
-  uint16: [0n, 0xffffn],
-  int32: [-0x80000000n, 0x7fffffffn],
-  uint32: [0n, 0xffffffffn],
-  int64: [-0x8000000000000000n, 0x7fffffffffffffffn],
-};

@@ -1,20 +1,13 @@
 /** Whatever bytes the files of a partition hold, opening and reading them ends in records or in a typed failure. */
 import assert from 'node:assert/strict';
 import { DiskError } from '#engine/base/disk.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { LogError } from '#engine/log/log-error.ts';
 import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { oldRecords } from '../../support/samples/old-batches.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testMarker,
-} from '../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { damage } from '../support/damage.ts';
 import { type FuzzTarget, pick } from '../support/target.ts';
@@ -35,10 +28,10 @@ async function sampleFiles(isClosed: boolean): Promise<Files> {
     const options = { baseOffset: log.nextOffset, producerId: BigInt(i), producerEpoch: 0, partitionLeaderEpoch: 3 };
     const marker = testMarker('abort', 0, options);
     log.stage(marker, 0, marker.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
-  await finished((done) => log.flush(done));
-  if (isClosed) await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  if (isClosed) await completed((done) => log.close(done));
   return disk.contents();
 }
 
@@ -48,9 +41,9 @@ async function oldSampleFiles(): Promise<Files> {
   const log = await openTestLog(disk, logFixture(), { config });
   for (const batch of [...(await oldRecords(0, 0, 12)), ...(await oldRecords(1, 12, 24))]) {
     log.stage(batch, 0, batch.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   return disk.contents();
 }
 
@@ -65,12 +58,12 @@ async function use(log: PartitionLog): Promise<void> {
     offset = answer.nextOffset;
   }
   for (const timestampMs of [0, 1_000_005, -3]) {
-    await answered<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+    await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
   }
-  await answered<AbortedTransaction[]>((done) => log.abortedTransactions(log.logStartOffset, log.logEndOffset, done));
+  await promised<AbortedTransaction[]>((done) => log.abortedTransactions(log.logStartOffset, log.logEndOffset, done));
   await appendTo(log, { partitionLeaderEpoch: Math.max(0, log.latestEpoch) });
-  if (log.logEndOffset - log.logStartOffset > 2) await finished((done) => log.truncateTo(log.logEndOffset - 2, done));
-  await finished((done) => log.close(done));
+  if (log.logEndOffset - log.logStartOffset > 2) await completed((done) => log.truncateTo(log.logEndOffset - 2, done));
+  await completed((done) => log.close(done));
 }
 
 let samples: Promise<readonly Files[]> | undefined;

@@ -2,11 +2,11 @@ import type { Clock } from '../../../engine/base/clock.ts';
 import type { Disk } from '../../../engine/base/disk.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { ByteStream } from '../../../engine/base/object-store.ts';
+import { promised } from '../../../engine/base/promised.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { Tier } from '../../../engine/remote/tier.ts';
 import { ShardTier, type ShardTierParts } from '../../../engine/shard/remote/shard-tier.ts';
-import { answered } from '../../support/worlds/log-fixture.ts';
 import { linkedPair } from '../../support/worlds/memory-metadata-topic.ts';
 import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
 import type { TierWorld } from './tier-world.ts';
@@ -27,7 +27,7 @@ export function startTier(
 ): (parts: ShardTierParts) => ShardTier {
   const { ofShard, ofTier } = linkedPair(clock);
   async function* readSegment({ path, sizeBytes }: { path: string; sizeBytes: number }): ByteStream {
-    yield (await answered<Uint8Array>((done) => disk.readFile(path, 1 << 24, done))).subarray(0, sizeBytes);
+    yield (await promised<Uint8Array>((done) => disk.readFile(path, 1 << 24, done))).subarray(0, sizeBytes);
   }
   const { checksum, compression } = codecsOfShard();
   const store = world.storeOf(nodeId, clock);

@@ -36,3 +36,13 @@ export async function eventually<T>(
     if (performance.now() > giveUpAtMs) throw new Error(`not within ${patienceMs} ms: ${what}`, { cause });
   }
 }
+
+/** Waits until an HTTP server answers there, with whatever status. */
+export async function untilAnswers(url: string): Promise<void> {
+  const answers = (): Promise<boolean> =>
+    fetch(url).then(
+      () => true,
+      () => false,
+    );
+  await eventually(answers, `${url} answers`);
+}

@@ -1,6 +1,7 @@
 /** Cleanings on the test's own thread, over any disk. */
 import type { Compression } from '../../../engine/base/codec.ts';
 import type { Disk } from '../../../engine/base/disk.ts';
+import { promised } from '../../../engine/base/promised.ts';
 import { cleanLog } from '../../../engine/log/compaction/clean-log.ts';
 import type {
   CleaningJobs,
@@ -14,7 +15,7 @@ import { CleanerThrottle } from '../../../engine/log/compaction/throttle.ts';
 import type { PartitionLog } from '../../../engine/log/partition-log.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { compression as nativeCompression } from '../../../native-bindings/compression.ts';
-import { answered, ManualClock } from './log-fixture.ts';
+import { ManualClock } from './log-fixture.ts';
 
 export interface JobHooks {
   /** Looks at, or changes, what the log asks for. */
@@ -71,6 +72,6 @@ export async function cleanTestLog(
 ): Promise<CleaningReport & { readonly plan: CleaningPlan }> {
   log.setHighWatermark(log.logEndOffset);
   await new Promise<void>((resolve, reject) => log.flush((error) => (error === null ? resolve() : reject(error))));
-  const plan = await answered<CleaningPlan>((done) => log.planCleaning(nowMs, done));
+  const plan = await promised<CleaningPlan>((done) => log.planCleaning(nowMs, done));
   return new Promise((resolve) => log.clean(plan, settings, jobs, (report) => resolve({ ...report, plan })));
 }

@@ -1,5 +1,6 @@
 /** A compacted log as a list of records, cleaned the naive way; and the load that fills both. */
 import { type CompressionCodec, compressionCodec } from '../../../engine/base/codec.ts';
+import { completed } from '../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../engine/log/partition-log.ts';
 import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
@@ -15,7 +16,7 @@ import { splitBatches } from '../../../engine/protocol/records/split-batches.ts'
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { compression } from '../../../native-bindings/compression.ts';
 import type { SeededRandom } from '../samples/seeded-random.ts';
-import { finished, readFrom, testMarker } from './log-fixture.ts';
+import { readFrom, testMarker } from './log-fixture.ts';
 
 export interface ModelRecord {
   readonly offset: number;
@@ -155,7 +156,7 @@ export class CompactionModel {
 
 async function stage(log: PartitionLog, bytes: Uint8Array): Promise<void> {
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
 }
 
 /** All batches of a log, read in pieces. */

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../../engine/base/clock.ts';
 import { type Compression, CompressionError } from '../../../engine/base/codec.ts';
 import type { Disk } from '../../../engine/base/disk.ts';
 import type { LogConfig } from '../../../engine/base/log-config.ts';
+import { completed, promised } from '../../../engine/base/promised.ts';
 import { defaultLogConfig } from '../../../engine/log/config.ts';
 import type { LogEnvironment } from '../../../engine/log/log-state.ts';
 import { type OpenLogOptions, openLog } from '../../../engine/log/open-log.ts';
@@ -119,21 +120,12 @@ export function testMarker(kind: 'abort' | 'commit', coordinatorEpoch: number, o
     .build(checksum);
 }
 
-/** Calls what ends in a callback, and waits. */
-export function finished(start: (done: (error: Error | null) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => start((error) => (error === null ? resolve() : reject(error))));
-}
-
-export function answered<T>(start: (done: (error: Error | null, value: T) => void) => void): Promise<T> {
-  return new Promise((resolve, reject) => start((error, value) => (error === null ? resolve(value) : reject(error))));
-}
-
 /** Stages one batch at the log's next offset and submits it. Answers its base offset. */
 export async function appendTo(log: PartitionLog, batch: TestBatch = {}): Promise<number> {
   const baseOffset = log.nextOffset;
   const bytes = testBatch({ partitionLeaderEpoch: 0, ...batch, baseOffset });
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   return baseOffset;
 }
 
@@ -144,16 +136,16 @@ export async function readFrom(
   maxBytes = 1 << 20,
   upToOffset = log.logEndOffset,
 ): Promise<{ bytes: Uint8Array; nextOffset: number } | 'out-of-range'> {
-  const location = await answered<ReadLocation>((done) => log.locate(offset, maxBytes, upToOffset, true, done));
+  const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upToOffset, true, done));
   if (location.status === 'out-of-range') return 'out-of-range';
   if (location.status === 'empty') return { bytes: new Uint8Array(0), nextOffset: offset };
   let target = new Uint8Array(location.lengthBytes);
-  let result = await answered<ReadResult>((done) => log.readInto(location, target, done));
+  let result = await promised<ReadResult>((done) => log.readInto(location, target, done));
   while (result.requiredBytes > 0) {
     const { requiredBytes } = result;
-    const again = await answered<ReadLocation>((done) => log.locate(offset, requiredBytes, upToOffset, true, done));
+    const again = await promised<ReadLocation>((done) => log.locate(offset, requiredBytes, upToOffset, true, done));
     target = new Uint8Array(again.lengthBytes);
-    result = await answered((done) => log.readInto(again, target, done));
+    result = await promised((done) => log.readInto(again, target, done));
   }
   return { bytes: target.subarray(0, result.lengthBytes), nextOffset: result.nextOffset };
 }

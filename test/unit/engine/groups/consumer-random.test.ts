@@ -6,16 +6,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Moment } from '#engine/base/topic-machine.ts';
 import { readAssignment, writeAssignment } from '#engine/groups/consumer/classic-protocol.ts';
-import type { GroupRecord } from '#engine/groups/group-records.ts';
-import { GroupMachine } from '#engine/groups/machine.ts';
+import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, defaultSettings, idOf, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { idOf, type MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { topicsOfPatterns } from './consumer-words.ts';
 import { subscription } from './group-story.ts';
+import { MachineRun } from './machine-run.ts';
 
 const config: GroupConfig = {
   minSessionTimeoutMs: 100,
@@ -202,43 +201,24 @@ class ClassicConsumer implements Client {
   restarted(): void {}
 }
 
-class Run {
+class Run extends MachineRun {
   readonly random: SeededRandom;
-  readonly log: GroupRecord[] = [];
   readonly held: (Extract<GroupEffect, { kind: 'append' }> & { readonly atMs: number })[] = [];
-  readonly topics = new MadeTopics();
   readonly consumers = new Set<Client>();
   readonly asked = new Map<number, Client>();
   private readonly wanted: GroupMessage[] = [];
   machine: GroupMachine;
-  nowMs = 0;
-  private ids = 0;
 
   constructor(seed: number) {
+    super();
     this.random = new SeededRandom(seed);
     this.topics.set('a', 4);
     this.topics.set('b', 3);
     this.machine = this.start();
   }
 
-  get now(): Moment {
-    return { monotonicMs: this.nowMs, wallMs: 1_000_000 + this.nowMs };
-  }
-
   start(): GroupMachine {
-    const machine = new GroupMachine({
-      logger: new MemoryLogger(),
-      config: () => config,
-      newUuid: () => String(++this.ids),
-      newMemberId: () => String(++this.ids),
-      topics: this.topics,
-      consumerConfig: () => consumerConfig,
-      settings: () => defaultSettings,
-      count: () => {},
-    });
-    for (const [offset, record] of this.log.entries()) machine.replay(record, offset, null);
-    machine.loaded(this.now);
-    return machine;
+    return this.load({ config: () => config });
   }
 
   step(): void {
@@ -329,13 +309,7 @@ class Run {
 
   /** Time passes. Living clients send their heartbeats in time. */
   private pass(ms: number): void {
-    const end = this.nowMs + ms;
-    while (this.machine.nextDeadlineMs <= end) {
-      this.nowMs = Math.max(this.nowMs, this.machine.nextDeadlineMs);
-      this.machine.advance(this.now);
-      this.settle();
-    }
-    this.nowMs = end;
+    this.advance(ms);
     for (const consumer of this.consumers) {
       if (this.nowMs < consumer.heardAtMs + 10_000) continue;
       for (let tries = 0; tries < 10 && this.nowMs >= consumer.heardAtMs + 10_000; tries++) {
@@ -392,7 +366,7 @@ class Run {
     assert.deepEqual(described(this.start(), this.now), described(this.machine, this.now));
   }
 
-  private settle(): void {
+  protected settle(): void {
     for (const effect of this.machine.takeEffects()) {
       if (effect.kind === 'send') this.wanted.push(effect.message);
       else if (effect.kind === 'append') this.held.push({ ...effect, atMs: this.nowMs });

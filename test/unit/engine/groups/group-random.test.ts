@@ -2,17 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
-import type { Moment } from '#engine/base/topic-machine.ts';
 import { bytesOf, type ClassicGroup } from '#engine/groups/classic-group.ts';
-import type { GroupRecord } from '#engine/groups/group-records.ts';
-import { GroupMachine } from '#engine/groups/machine.ts';
+import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { calls } from './group-story.ts';
+import { MachineRun } from './machine-run.ts';
 
 const config: GroupConfig = {
   minSessionTimeoutMs: 100,
@@ -27,9 +24,8 @@ const config: GroupConfig = {
 const noTags = { unknownTaggedFields: [] };
 const failures = [errorCode.NOT_ENOUGH_REPLICAS, errorCode.MESSAGE_TOO_LARGE, errorCode.KAFKA_STORAGE_ERROR];
 
-class Run {
+class Run extends MachineRun {
   readonly random: SeededRandom;
-  readonly log: GroupRecord[] = [];
   readonly held: (Extract<GroupEffect, { kind: 'append' }> & { readonly atMs: number })[] = [];
   readonly asked = new Map<number, GroupCall>();
   readonly clients = Array.from({ length: 8 }, (_, index) => ({
@@ -41,38 +37,17 @@ class Run {
   }));
   readonly owners = new Map<number, (typeof this.clients)[number]>();
   machine: GroupMachine;
-  nowMs = 0;
   private waiters = 0;
-  private ids = 0;
   private readonly answered = new Set<number>();
 
   constructor(seed: number) {
+    super();
     this.random = new SeededRandom(seed);
     this.machine = this.start();
   }
 
-  get now(): Moment {
-    return { monotonicMs: this.nowMs, wallMs: 1_000_000 + this.nowMs };
-  }
-
-  /** @param committed records that are known to be committed; those behind are read all the same. */
-  start(committed = this.log.length): GroupMachine {
-    const machine = new GroupMachine({
-      logger: new MemoryLogger(),
-      config: () => config,
-      newUuid: () => String(++this.ids),
-      newMemberId: () => String(++this.ids),
-      topics: new MadeTopics(),
-      consumerConfig: () => consumerConfig,
-      settings: () => defaultSettings,
-      count: () => {},
-    });
-    for (const [offset, record] of this.log.entries()) {
-      if (offset === committed) machine.beginTail();
-      machine.replay(record, offset, null);
-    }
-    machine.loaded(this.now);
-    return machine;
+  start(committed?: number): GroupMachine {
+    return this.load({ config: () => config }, committed);
   }
 
   step(): void {
@@ -192,16 +167,6 @@ class Run {
     this.machine.call(call, waiter, this.now);
   }
 
-  private advance(ms: number): void {
-    const end = this.nowMs + ms;
-    while (this.machine.nextDeadlineMs <= end) {
-      this.nowMs = Math.max(this.nowMs, this.machine.nextDeadlineMs);
-      this.machine.advance(this.now);
-      this.settle();
-    }
-    this.nowMs = end;
-  }
-
   /** The oldest append comes to its end, now and then a bad one. */
   private decide(): void {
     const append = this.held.shift();
@@ -251,7 +216,7 @@ class Run {
     }
   }
 
-  private settle(): void {
+  protected settle(): void {
     for (const effect of this.machine.takeEffects()) {
       if (effect.kind === 'send') continue;
       if (effect.kind === 'append') this.held.push({ ...effect, atMs: this.nowMs });

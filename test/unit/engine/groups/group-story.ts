@@ -1,22 +1,21 @@
 /** A machine of groups with clients, a clock and a log, told what happens in words, and telling in words what it does. */
 import assert from 'node:assert/strict';
-import type { Moment } from '#engine/base/topic-machine.ts';
 import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
 import { type GroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
-import { GroupMachine } from '#engine/groups/machine.ts';
+import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupEvent, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { GroupCall, GroupReply } from '#engine/protocol/group-calls.ts';
-import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
-import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import { consumerConfig } from '../../../support/clients/made-topics.ts';
 import {
   describedText as consumerGroupText,
   consumerRecordText,
   heartbeatText,
   topicsOfPatterns,
 } from './consumer-words.ts';
+import { MachineRun } from './machine-run.ts';
 
 const noTags = { unknownTaggedFields: [] };
 
@@ -35,11 +34,9 @@ interface Asked {
   readonly call: GroupCall;
 }
 
-export class GroupStory {
+export class GroupStory extends MachineRun {
   readonly lines: string[] = [];
-  readonly log: GroupRecord[] = [];
   readonly clients = new Map<string, Client>();
-  readonly logger = new MemoryLogger();
   readonly counted: Partial<Record<GroupEvent, number>> = {};
   config: GroupConfig = {
     minSessionTimeoutMs: 6000,
@@ -52,26 +49,17 @@ export class GroupStory {
     retentionCheckIntervalMs: 50_000,
   };
   consumerConfig = consumerConfig;
-  readonly topics = new MadeTopics();
   /** Epochs of members of the consumer protocol, by name. */
   readonly epochs = new Map<string, number>();
   machine: GroupMachine;
-  nowMs = 0;
-  /** What the clock on the wall shows at the start. */
-  wallStartMs = 1_000_000;
   holds = false;
   private readonly held: Extract<GroupEffect, { kind: 'append' }>[] = [];
   private readonly jobs: Extract<GroupMessage, { kind: 'assign' }>[] = [];
   private readonly asked: Asked[] = [];
-  private ids = 0;
 
   constructor() {
+    super();
     this.machine = this.newMachine();
-    this.machine.loaded(this.now);
-  }
-
-  get now(): Moment {
-    return { monotonicMs: this.nowMs, wallMs: this.wallStartMs + this.nowMs };
   }
 
   client(name: string): Client {
@@ -87,17 +75,6 @@ export class GroupStory {
     this.asked.push({ who, call });
     this.machine.call(call, this.asked.length - 1, this.now);
     this.settle();
-  }
-
-  /** Lets time pass, from one deadline to the next. */
-  advance(ms: number): void {
-    const end = this.nowMs + ms;
-    while (this.machine.nextDeadlineMs <= end) {
-      this.nowMs = Math.max(this.nowMs, this.machine.nextDeadlineMs);
-      this.machine.advance(this.now);
-      this.settle();
-    }
-    this.nowMs = end;
   }
 
   /** Appends that were held back succeed, or fail with `code`. */
@@ -117,8 +94,6 @@ export class GroupStory {
   restart(): void {
     this.held.length = 0;
     this.machine = this.newMachine();
-    for (const [offset, record] of this.log.entries()) this.machine.replay(record, offset, null);
-    this.machine.loaded(this.now);
     this.settle();
   }
 
@@ -166,14 +141,10 @@ export class GroupStory {
   }
 
   private newMachine(): GroupMachine {
-    return new GroupMachine({
-      logger: this.logger,
+    return this.load({
       config: () => this.config,
-      newUuid: () => String(++this.ids),
       newMemberId: () => `m${++this.ids}`,
-      topics: this.topics,
       consumerConfig: () => this.consumerConfig,
-      settings: () => defaultSettings,
       count: (event, times) => {
         this.counted[event] = (this.counted[event] ?? 0) + times;
       },

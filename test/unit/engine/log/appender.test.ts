@@ -1,10 +1,11 @@
 /** Who waits for an append is answered, whatever becomes of the log meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { promised } from '../../../../engine/base/promised.ts';
 import type { Finished } from '../../../../engine/log/log-error.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
-import { answered, appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import type { DiskOperation } from '../../../support/worlds/simulated-disk.ts';
 
 function stage(log: PartitionLog): void {
@@ -21,7 +22,7 @@ test('a log that is retired during a write that flush.messages wants flushed ans
   const answers: Parameters<Finished>[0][] = [];
   stage(log);
   log.submit((error) => answers.push(error));
-  const retired = answered<string | null>((done) => log.retire('0'.repeat(32), done));
+  const retired = promised<string | null>((done) => log.retire('0'.repeat(32), done));
   held.shift()!();
   assert.equal(await retired, `topic-0.${'0'.repeat(32)}-delete`);
   assert.deepEqual(

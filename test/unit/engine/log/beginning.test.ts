@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { LogBeginning } from '../../../../engine/log/beginning.ts';
 import { defaultLogConfig } from '../../../../engine/log/config.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
@@ -7,15 +8,7 @@ import { encodeProducerSnapshot } from '../../../../engine/log/producer-snapshot
 import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -44,7 +37,7 @@ async function begunLog(disk = new SimulatedDisk()): Promise<PartitionLog> {
   const log = await openTestLog(disk, logFixture(), { config });
   await appendTo(log, { count: 3 });
   const beginning = await tierBeginning();
-  await finished((done) => log.beginWith(beginning, done));
+  await completed((done) => log.beginWith(beginning, done));
   return log;
 }
 
@@ -56,10 +49,10 @@ test('a log begins above the tier with its epochs and its open transactions', as
   assert.equal(await readFrom(log, 99), 'out-of-range');
   const marker = testMarker('abort', 0, { ...producer, baseOffset: 100, partitionLeaderEpoch: 4 });
   log.stage(marker, 0, marker.length);
-  await finished((done) => log.submit(done));
-  const aborted = await answered<AbortedTransaction[]>((done) => log.abortedTransactions(2, 50, done));
+  await completed((done) => log.submit(done));
+  const aborted = await promised<AbortedTransaction[]>((done) => log.abortedTransactions(2, 50, done));
   assert.deepEqual(aborted, [{ producerId: 7, firstOffset: 5, lastOffset: 100, lastStableOffset: 101 }]);
-  const read = await answered<LogBeginning>((done) => log.readBeginning(done));
+  const read = await promised<LogBeginning>((done) => log.readBeginning(done));
   assert.deepEqual(read.producerSnapshot, (await tierBeginning()).producerSnapshot);
 });
 
@@ -68,7 +61,7 @@ test('a power cut leaves the whole beginning or none of it', async () => {
   const disk = new RecordingDisk<true>(new SimulatedDisk(start));
   const log = await openTestLog(disk, logFixture(), { config });
   const beginning = await tierBeginning();
-  await finished((done) => log.beginWith(beginning, done));
+  await completed((done) => log.beginWith(beginning, done));
   disk.mark(true);
   await appendTo(log, { partitionLeaderEpoch: 3 });
   const ends = new Set<number>();
@@ -86,9 +79,9 @@ test('a power cut leaves the whole beginning or none of it', async () => {
 test('a cut to the local start keeps epochs and producers; a cut below it keeps the log start', async () => {
   const log = await begunLog();
   await appendTo(log, { partitionLeaderEpoch: 4 });
-  await finished((done) => log.truncateTo(100, done));
+  await completed((done) => log.truncateTo(100, done));
   assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 100, 100], epochs, true]);
-  await finished((done) => log.truncateTo(60, done));
+  await completed((done) => log.truncateTo(60, done));
   assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 2, 2], [], false]);
 });
 
@@ -105,7 +98,7 @@ test('a damaged snapshot is refused, and the log stays as it was', async () => {
   const log = await begunLog();
   const damaged = { ...(await tierBeginning()), localLogStartOffset: 200, producerSnapshot: new Uint8Array(12) };
   await assert.rejects(
-    finished((done) => log.beginWith(damaged, done)),
+    completed((done) => log.beginWith(damaged, done)),
     /producer snapshot .* at offset 200 is damaged/,
   );
   assert.deepEqual(offsetsOf(log), [2, 100, 100]);

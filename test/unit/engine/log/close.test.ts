@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLimits } from '../../../../engine/base/limits.ts';
+import { completed } from '../../../../engine/base/promised.ts';
 import { defaultLogConfig } from '../../../../engine/log/config.ts';
 import { offsetFileName } from '../../../../engine/log/file-names.ts';
 import { decodeProducerSnapshot } from '../../../../engine/log/producer-snapshot.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { checkPartitionFiles } from '../../../support/nodes/check-partition-files.ts';
-import { appendTo, finished, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -17,8 +18,8 @@ test('after a clean close a producer may send its last five batches again, also 
     await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: 2 * i, count: 2, valueBytes: 5000 });
     await appendTo(log, { producerId: 8n, producerEpoch: 0, baseSequence: i });
   }
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const again = await openTestLog(disk.copy(), logFixture());
   const verdicts = [1, 2, 3, 4, 5, 6, 7].map((i) => {
     const bytes = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 2 * i, count: 2 });
@@ -33,8 +34,8 @@ test('a power cut after a clean close takes nothing of the indexes', async () =>
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80, timestampMs: 1_000_100 - (i % 5) });
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const files = Object.entries(disk.crash({ survives: () => false }).contents());
   const inLog = new Map(files.map(([path, bytes]) => [path.slice('topic-0/'.length), bytes]));
   const checked = checkPartitionFiles(inLog, { isClosed: true, indexIntervalBytes: config.indexIntervalBytes });
@@ -46,8 +47,8 @@ test('a log that was not written to is closed without a sync', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80 });
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const kinds: string[] = [];
   const second = disk.copy({
     fault: ({ kind }) => {
@@ -56,7 +57,7 @@ test('a log that was not written to is closed without a sync', async () => {
     },
   });
   const again = await openTestLog(second, logFixture(), { config });
-  await finished((done) => again.close(done));
+  await completed((done) => again.close(done));
   assert.ok(kinds.includes('read') && !kinds.includes('sync') && !kinds.includes('syncDirectory'), kinds.join());
 });
 
@@ -65,9 +66,9 @@ test('a clean stop syncs each file of a log once, and its directory once', async
   const log = await openTestLog(disk, logFixture());
   for (let i = 0; i < 3; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
   const before = disk.recorded.length;
-  await finished((done) => log.flushForClose(done));
+  await completed((done) => log.flushForClose(done));
   const flushed = disk.recorded.length;
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   const steps = disk.recorded.slice(before);
   assert.deepEqual(disk.recorded.slice(flushed), [], 'nothing is left to the close');
   const synced = steps.flatMap((step) => (step.kind === 'sync' ? [step.path.slice('topic-0/'.length)] : []));

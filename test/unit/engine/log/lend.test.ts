@@ -4,19 +4,13 @@ import { describe, it, type TestContext } from 'node:test';
 import type { LentRange } from '../../../../engine/base/disk.ts';
 import { logLimits } from '../../../../engine/base/limits.ts';
 import type { LogConfig } from '../../../../engine/base/log-config.ts';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import type { ReadLocation } from '../../../../engine/log/reader.ts';
 import { batchLastOffset, batchSizeBytes } from '../../../../engine/protocol/records/batch-view.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { quickDirectory } from '../../../support/worlds/quick-directory.ts';
 import { realDisk } from '../../../support/worlds/real-disk.ts';
 
@@ -32,7 +26,7 @@ interface Lent {
 }
 
 async function lendFrom(log: PartitionLog, offset: number, maxBytes = 1 << 20, upTo = log.logEndOffset): Promise<Lent> {
-  const location = await answered<ReadLocation>((done) => log.locate(offset, maxBytes, upTo, true, done));
+  const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upTo, true, done));
   const range = await new Promise<LentRange | null>((resolve) => log.lend(location, true, resolve));
   if (range === null) return { range, bytes: Buffer.alloc(0) };
   const bytes = Buffer.alloc(range.lengthBytes);
@@ -51,7 +45,7 @@ async function lentWhile(
   log.setHighWatermark(log.logEndOffset);
   const expected = await readFrom(log, 0, 200 * kib);
   assert.ok(expected !== 'out-of-range');
-  const location = await answered<ReadLocation>((done) => log.locate(0, 200 * kib, log.logEndOffset, true, done));
+  const location = await promised<ReadLocation>((done) => log.locate(0, 200 * kib, log.logEndOffset, true, done));
   const range = await new Promise<LentRange | null>((resolve) => log.lend(location, true, resolve));
   assert.ok(range !== null);
   let wasCut = false;
@@ -130,18 +124,18 @@ describe('records that are sent from their file', () => {
 
   it('stay what they are while their segment is deleted, their log closed, retired or emptied: nobody waits', async (t) => {
     const stays = { same: true, wasCut: false };
-    const retention = (log: PartitionLog) => answered<number>((done) => log.applyRetention(10_000_000, done));
+    const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));
     assert.deepEqual(await lentWhile(t, { retentionMs: 1000 }, retention), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => finished((done) => log.close(done))), stays);
-    const retired = (log: PartitionLog) => answered<string | null>((done) => log.retire('0'.repeat(32), done));
+    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.close(done))), stays);
+    const retired = (log: PartitionLog) => promised<string | null>((done) => log.retire('0'.repeat(32), done));
     assert.deepEqual(await lentWhile(t, {}, retired), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => finished((done) => log.truncateFully(500, done))), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => finished((done) => log.truncateTo(8, done))), stays);
+    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.truncateFully(500, done))), stays);
+    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.truncateTo(8, done))), stays);
   });
 
   it('are called back when the log is cut within them', async (t) => {
     const { wasCut } = await lentWhile(t, {}, async (log) => {
-      await finished((done) => log.truncateTo(3, done));
+      await completed((done) => log.truncateTo(3, done));
       for (let n = 0; n < 8; n++) await appendTo(log, { valueBytes: 20 * kib });
     });
     assert.ok(wasCut);
@@ -156,7 +150,7 @@ describe('records that are sent from their file', () => {
     const log = await openOn(root);
     for (let n = 0; n < 4; n++) await appendTo(log, { valueBytes: 64 * kib });
     assert.ok((await lendFrom(log, 0)).range !== null);
-    await finished((done) => log.close(done));
+    await completed((done) => log.close(done));
     const again = await openOn(root);
     assert.equal((await lendFrom(again, 0)).range, null, 'written by an earlier process');
     assert.ok(logLimits.sentFromFileBytes < 64 * kib);

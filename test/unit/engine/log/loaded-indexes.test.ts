@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../../../engine/base/promised.ts';
 import { LoadedIndexes } from '../../../../engine/log/loaded-indexes.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
-import { appendTo, finished, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const logs = 10;
@@ -36,7 +37,7 @@ test('however many logs there are, the indexes of their sealed segments share on
     const disk = new SimulatedDisk({ fault });
     const log = await openTestLog(disk, { ...fixture, environment }, { config });
     for (let batch = 0; batch < batches; batch++) await appendTo(log, { timestampMs: 1_000_000 + batch });
-    await finished((done) => log.flush(done));
+    await completed((done) => log.flush(done));
     opened.push({ log, disk });
   }
   assert.equal(indexReads, 0);
@@ -59,8 +60,8 @@ test('segments whose records have no time are not looked through each time that 
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, { ...fixture, environment }, { config });
   for (let batch = 0; batch < batches; batch++) await appendTo(log, { timestampMs: -1 });
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const again = await openTestLog(disk, { ...fixture, environment }, { config, recoveryPoint: batches });
   const sealed = sealedSegments(disk);
   const rebuilt = () => fixture.logger.lines.filter(({ message }) => message.startsWith('index rebuilt')).length;

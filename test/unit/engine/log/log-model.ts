@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { promised } from '../../../../engine/base/promised.ts';
 import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import {
@@ -10,7 +11,7 @@ import {
 } from '../../../../engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '../../../../engine/protocol/records/record-cursor.ts';
 import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { answered, readFrom } from '../../../support/worlds/log-fixture.ts';
+import { readFrom } from '../../../support/worlds/log-fixture.ts';
 
 /** What a log should hold: its batches in a list, and all that were ever appended. */
 export class LogModel {
@@ -116,11 +117,11 @@ async function assertRandomReads(log: PartitionLog, model: LogModel, random: See
 async function assertLookUps(log: PartitionLog, model: LogModel, random: SeededRandom): Promise<void> {
   for (let i = 0; i < 3; i++) {
     const timestampMs = 1_000_000 + random.below(3000);
-    const found = await answered<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+    const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
     const { offset, timestampMs: foundMs } = found;
     assert.deepEqual({ offset, timestampMs: foundMs }, model.firstAtOrAfter(timestampMs), `look-up at ${timestampMs}`);
   }
-  const greatest = await answered<OffsetAndTimestamp>((done) => log.lookUpOffset(-3, done));
+  const greatest = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(-3, done));
   const readable = model.batches.map((batch) => batchMaxTimestamp(batch, 0));
   if (readable.length > 0 && model.logStartOffset === batchBaseOffset(model.batches[0], 0)) {
     const max = Math.max(...readable);

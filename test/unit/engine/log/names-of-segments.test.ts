@@ -1,12 +1,11 @@
 /** A flush may run while the writes that seal a segment, and begin the next, are on their way. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
 import {
-  answered,
   appendTo,
-  finished,
   logFixture,
   openTestLog,
   type TestBatch,
@@ -30,7 +29,7 @@ async function heldLog(flushMessages: number, isHeld = isOfRecords) {
   });
   const log = await openTestLog(disk, logFixture(), { config });
   while (log.segmentCount < 3) await appendTo(log);
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   isHolding = true;
   const crashed = (keepsName: (path: string) => boolean) => {
     const left = disk.crash({ survives: ({ kind, path }) => kind === 'data' || keepsName(path) });
@@ -45,7 +44,7 @@ function stage(log: PartitionLog, batch: TestBatch = {}): void {
 }
 
 const abortedIn = (log: PartitionLog) =>
-  answered<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
+  promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
 
 test('what was aborted in a segment is known after a power cut, also when it was sealed during a flush', async () => {
   const { log, held, crashed } = await heldLog(Number.POSITIVE_INFINITY);
@@ -53,12 +52,12 @@ test('what was aborted in a segment is known after a power cut, also when it was
   stage(log, { ...producer, isTransactional: true, baseSequence: 0 });
   const marker = testMarker('abort', 0, { ...producer, baseOffset: log.nextOffset, partitionLeaderEpoch: 0 });
   log.stage(marker, 0, marker.length);
-  const first = finished((done) => log.submit(done));
+  const first = completed((done) => log.submit(done));
   stage(log);
   assert.equal(log.segmentCount, 3);
   stage(log, { valueBytes: 800 });
   assert.equal(log.segmentCount, 4);
-  const second = finished((done) => log.submit(done));
+  const second = completed((done) => log.submit(done));
   while (held.length > 0) held.shift()!();
   await Promise.all([first, second]);
   const aborted = await abortedIn(log);
@@ -69,10 +68,10 @@ test('what was aborted in a segment is known after a power cut, also when it was
 test('a record that is durable when it is answered is there after a power cut, also the first of a segment', async () => {
   const { log, held, crashed } = await heldLog(1);
   stage(log);
-  const first = finished((done) => log.submit(done));
+  const first = completed((done) => log.submit(done));
   stage(log, { valueBytes: 900 });
   assert.equal(log.segmentCount, 4);
-  const second = finished((done) => log.submit(done));
+  const second = completed((done) => log.submit(done));
   while (held.length > 0) held.shift()!();
   await Promise.all([first, second]);
   assert.equal((await crashed(() => false)).logEndOffset, log.logEndOffset);

@@ -1,6 +1,7 @@
 /** Logs that hold batches of magic 0 and 1: they are opened whole, read as they are, looked up in, cut and compacted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
 import { batchCodec, batchMagic } from '../../../../engine/protocol/records/batch-view.ts';
 import { storedLastOffset } from '../../../../engine/protocol/records/old-batches.ts';
@@ -8,15 +9,7 @@ import { compression } from '../../../../native-bindings/compression.ts';
 import { oldRecordAt, oldRecords } from '../../../support/samples/old-batches.ts';
 import { cleanTestLog, jobsOver } from '../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../support/worlds/compaction-model.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testBatch,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const config = { segmentBytes: 1500, indexIntervalBytes: 100 };
@@ -52,7 +45,7 @@ for (const magic of [0, 1] as const) {
       }
       assert.equal(log.latestEpoch, 2);
       assert.equal(await appendTo(log, { partitionLeaderEpoch: 3 }), 105);
-      await finished((done) => log.close(done));
+      await completed((done) => log.close(done));
     }
   });
 
@@ -67,7 +60,7 @@ for (const magic of [0, 1] as const) {
       assert.ok(read !== 'out-of-range');
       const wanted = batches.find((batch) => storedLastOffset(batch, 0) >= offset)!;
       assert.deepEqual(Buffer.from(read.bytes), Buffer.from(wanted), `offset ${offset}`);
-      const at = await answered<OffsetAndTimestamp>((done) => log.lookUpOffset(1_000_000 + offset, done));
+      const at = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(1_000_000 + offset, done));
       assert.equal(at.offset, magic === 0 ? 100 : offset);
     }
   });
@@ -77,10 +70,10 @@ for (const magic of [0, 1] as const) {
     for (let offset = 1; offset < 100; offset += 3) {
       const disk = new SimulatedDisk({ files });
       const log = await openTestLog(disk, logFixture(compression), { config, cleanShutdown: false });
-      await finished((done) => log.truncateTo(offset, done));
+      await completed((done) => log.truncateTo(offset, done));
       const kept = batches.filter((batch) => storedLastOffset(batch, 0) < offset);
       assert.equal(log.logEndOffset, storedLastOffset(kept.at(-1)!, 0) + 1, `cut at ${offset}`);
-      await finished((done) => log.close(done));
+      await completed((done) => log.close(done));
     }
   });
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DiskFile, Done } from '../../../../engine/base/disk.ts';
+import { completed } from '../../../../engine/base/promised.ts';
 import { ForwardingDisk } from '../../../support/worlds/forwarding-disk.ts';
-import { appendTo, finished, logFixture, type OpenChoices, openTestLog } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, type OpenChoices, openTestLog } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 /** Knows the files that were named and not closed. */
@@ -31,8 +32,8 @@ async function filledFiles(): Promise<Readonly<Record<string, Uint8Array>>> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   while (log.segmentCount < 4) await appendTo(log, { producerId: 1n, producerEpoch: 0, baseSequence: log.nextOffset });
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   return disk.contents();
 }
 

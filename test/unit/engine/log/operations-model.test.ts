@@ -1,18 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '../../../../engine/base/log-config.ts';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import { defaultLogConfig } from '../../../../engine/log/config.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset, batchLastSequence } from '../../../../engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import {
-  answered,
-  finished,
-  type LogFixture,
-  logFixture,
-  openTestLog,
-  testBatch,
-} from '../../../support/worlds/log-fixture.ts';
+import { type LogFixture, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { assertLogIs, LogModel, readAll } from './log-model.ts';
 
@@ -81,9 +75,9 @@ class Run {
     this.trace.push(`${dice} [${model.logStartOffset}, ${model.endOffset})`);
     if (dice < 55) {
       this.stageBatches();
-      await finished((done) => log.submit(done));
+      await completed((done) => log.submit(done));
       if (!random.oneIn(4)) log.setHighWatermark(log.logEndOffset);
-    } else if (dice < 65) await finished((done) => log.flush(done));
+    } else if (dice < 65) await completed((done) => log.flush(done));
     else if (dice < 72) await this.retain();
     else if (dice < 76) {
       const offset = model.logStartOffset + random.below(log.logEndOffset - model.logStartOffset + 1);
@@ -91,11 +85,11 @@ class Run {
       model.startAt(log.logStartOffset);
     } else if (dice < 82) {
       const offset = model.logStartOffset + random.below(model.endOffset - model.logStartOffset + 1);
-      await finished((done) => log.truncateTo(offset, done));
+      await completed((done) => log.truncateTo(offset, done));
       model.truncateTo(offset);
     } else if (dice < 83) {
       const offset = random.below(2000);
-      await finished((done) => log.truncateFully(offset, done));
+      await completed((done) => log.truncateFully(offset, done));
       model.truncateFully(offset);
     } else if (dice < 92) await this.reopen();
     else await this.crash();
@@ -106,14 +100,14 @@ class Run {
     const { random, log, fixture, model } = this;
     if (random.oneIn(2)) fixture.clock.advance(random.below(4000));
     log.setConfig({ ...fixtureConfig(this.config), retentionBytes: random.oneIn(2) ? random.below(5000) : -1 });
-    await answered<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+    await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
     model.startAt(log.logStartOffset);
     if (random.oneIn(2)) fixture.clock.advance(60_000);
   }
 
   async reopen(): Promise<void> {
     const recoveryPoint = this.log.recoveryPoint;
-    await finished((done) => this.log.close(done));
+    await completed((done) => this.log.close(done));
     await this.open(true, recoveryPoint);
     this.assertProducers();
   }

@@ -1,19 +1,13 @@
 /** Power cuts while writes and flushes of a log are under way together, in any order that a disk may choose. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { promised } from '../../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import { ProducerState } from '../../../../engine/log/producer-state.ts';
 import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
 import { batchLastOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import {
-  answered,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testBatch,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog, readFrom, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 class Run {
@@ -90,7 +84,7 @@ class Run {
     }
     const producers = new ProducerState(10);
     const aborted = kept.map((batch) => producers.apply(batch, 0)).filter((each) => each !== null);
-    const known = await answered<AbortedTransaction[]>((done) => again.abortedTransactions(0, logEndOffset, done));
+    const known = await promised<AbortedTransaction[]>((done) => again.abortedTransactions(0, logEndOffset, done));
     assert.deepEqual(known, aborted);
   }
 }

@@ -1,16 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../../../engine/base/promised.ts';
 import { batchBaseOffset, batchSizeBytes } from '../../../../engine/protocol/records/batch-view.ts';
 import { partitionFilesOf } from '../../../crash/states/files-of-state.ts';
 import { checkPartitionFiles } from '../../../support/nodes/check-partition-files.ts';
-import {
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testBatch,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 
 const later: SimulatedDiskOptions = { defer: (_operation, run) => void setImmediate(run) };
@@ -28,9 +22,9 @@ for (const [name, options] of [
       const batch = testBatch({ baseOffset: log.nextOffset, count: 1 + (i % 3), partitionLeaderEpoch: 0 });
       log.stage(batch, 0, batch.length);
       written.push(batch);
-      if (i % 3 === 0) await finished((done) => log.submit(done));
+      if (i % 3 === 0) await completed((done) => log.submit(done));
     }
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
     assert.equal(log.logEndOffset, log.nextOffset);
     assert.ok(log.segmentCount > 1);
     let offset = 0;
@@ -54,7 +48,7 @@ for (const [name, options] of [
     const disk = new SimulatedDisk(options);
     const log = await openTestLog(disk, fixture, { config: { segmentBytes: 2000 } });
     for (let i = 0; i < 30; i++) await appendTo(log, { count: 2 });
-    await finished((done) => log.flush(done));
+    await completed((done) => log.flush(done));
     assert.equal(log.flushedOffset, 60);
     const again = await openTestLog(disk.copy(options), fixture, { cleanShutdown: false });
     assert.equal(again.logEndOffset, 60);
@@ -85,10 +79,10 @@ test('a segment that is cut to nothing is indexed as a new one', async () => {
   while (log.segmentCount < 2) offsets.push(await appendTo(log, { valueBytes: 100 }));
   const base = offsets.at(-1)!;
   for (let n = 0; n < 3; n++) await appendTo(log, { valueBytes: 100 });
-  await finished((done) => log.truncateTo(base, done));
+  await completed((done) => log.truncateTo(base, done));
   assert.deepEqual([log.logEndOffset, log.segmentCount], [base, 2]);
   for (let n = 0; n < 3; n++) await appendTo(log, { valueBytes: 100 });
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   const files = partitionFilesOf(disk.contents(), 'topic-0');
   checkPartitionFiles(files, { isClosed: true, indexIntervalBytes: config.indexIntervalBytes });
 });

@@ -1,22 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '#engine/base/promised.ts';
 import { PreloadedDisk } from '#engine/log/preloaded-disk.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { type DiskOperationKind, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 async function filledFiles(): Promise<Readonly<Record<string, Uint8Array>>> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture());
   for (let i = 0; i < 5; i++) await appendTo(log, { producerId: 1n, producerEpoch: 0, baseSequence: i });
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   return disk.contents();
 }
 
@@ -52,13 +46,13 @@ test('a file that was changed is read from the disk again', async () => {
   const disk = new SimulatedDisk({ files: { 'd/a': Buffer.from('old'), 'd/b': Buffer.from('b') } });
   const entries = ['a', 'b'].map((name) => ({ name, isDirectory: false, sizeBytes: 3, bytes: Buffer.from('old') }));
   const preloaded = new PreloadedDisk(disk, 'd', entries);
-  const text = async (path: string) => Buffer.from(await answered((done) => preloaded.readFile(path, 100, done)));
+  const text = async (path: string) => Buffer.from(await promised((done) => preloaded.readFile(path, 100, done)));
   assert.equal(String(await text('d/a')), 'old');
-  await finished((done) => preloaded.replaceFile('d/a', Buffer.from('newer'), done));
+  await completed((done) => preloaded.replaceFile('d/a', Buffer.from('newer'), done));
   assert.equal(String(await text('d/a')), 'newer');
-  assert.equal(await answered((done) => preloaded.size('d/a', done)), 5);
-  await finished((done) => preloaded.rename('d/a', 'd/c', done));
+  assert.equal(await promised((done) => preloaded.size('d/a', done)), 5);
+  await completed((done) => preloaded.rename('d/a', 'd/c', done));
   assert.equal(String(await text('d/c')), 'newer');
   await assert.rejects(text('d/a'), /ENOENT/);
-  assert.equal(await answered((done) => preloaded.size('d/never', done)), -1);
+  assert.equal(await promised((done) => preloaded.size('d/never', done)), -1);
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../../../engine/base/promised.ts';
 import { LoadedIndexes } from '../../../../engine/log/loaded-indexes.ts';
 import { encodeText } from '../../../../engine/log/text-lines.ts';
 import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { splitBatches } from '../../../../engine/protocol/records/split-batches.ts';
 import {
   appendTo,
-  finished,
   type LogFixture,
   logFixture,
   openTestLog,
@@ -28,8 +28,8 @@ async function filled(batches = 30): Promise<{ fixture: LogFixture; files: Recor
     const producer = { producerId: BigInt(i % 2), producerEpoch: 0, baseSequence: i >> 1 };
     await appendTo(log, { ...producer, timestampMs: 1_000_000 + i, partitionLeaderEpoch: i < 10 ? 0 : 3 });
   }
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   return { fixture, files: disk.contents() };
 }
 
@@ -86,10 +86,10 @@ test('a copy of a compacted log is whole after a crash, also when its topic is n
   for (let baseOffset = 0; baseOffset < 150; baseOffset += 5) {
     const batch = testBatch({ baseOffset, partitionLeaderEpoch: 0 });
     log.stage(batch, 0, batch.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
   assert.ok(log.segmentCount > 3);
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   const { log: again } = await opened(fixture, disk.contents(), false);
   assert.equal(again.logEndOffset, log.logEndOffset);
 });
@@ -167,8 +167,8 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
         }),
       );
     }
-    await finished((done) => log.flush(done));
-    await finished((done) => log.close(done));
+    await completed((done) => log.flush(done));
+    await completed((done) => log.close(done));
     for (const name of indexes.filter((each) => each !== indexes.at(-1))) {
       if (name.startsWith(logNames(files).at(-1)!.slice(0, -4))) continue;
       assert.deepEqual(disk.contents()[name], files[name], name);
@@ -243,7 +243,7 @@ test('aborted transactions and the last stable offset survive a crash', async ()
       partitionLeaderEpoch: 0,
     });
     log.stage(marker, 0, marker.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
   log.setHighWatermark(log.logEndOffset);
   assert.equal(log.lastStableOffset, 4);
@@ -267,7 +267,7 @@ test('aborted transactions and the last stable offset survive a crash', async ()
     assert.equal(again.logEndOffset, 12);
     assert.equal(again.lastStableOffset, 4);
     assert.deepEqual(await abortedIn(again, 0, 12), expected);
-    await finished((done) => again.close(done));
+    await completed((done) => again.close(done));
     const later = await openTestLog(copy, fixture, { config, recoveryPoint: 0, highWatermark: 12 });
     assert.equal(later.lastStableOffset, 4);
     assert.deepEqual(await abortedIn(later, 0, 12), expected);

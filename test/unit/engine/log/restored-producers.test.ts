@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
-import { appendTo, finished, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const producer = { producerId: 5n, producerEpoch: 0, baseSequence: 0 };
@@ -16,7 +17,7 @@ for (const [epoch, verdict] of [
     await appendTo(log, { ...producer, partitionLeaderEpoch: 3 });
     await appendTo(log, { partitionLeaderEpoch: epoch });
     assert.equal(log.checkProducer(testBatch(producer), 0, 'client'), verdict);
-    await finished((done) => log.flush(done));
+    await completed((done) => log.flush(done));
     const recovered = await openTestLog(disk.crash(), logFixture());
     assert.equal(recovered.logEndOffset, 2);
     assert.equal(recovered.checkProducer(testBatch(producer), 0, 'client'), verdict);

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { answered, appendTo, finished, logFixture, openTestLog } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog } from '../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -11,10 +12,10 @@ test('a power cut while retention takes every segment does not take the offset a
   const disk = new RecordingDisk<true>(new SimulatedDisk(start));
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 8; i++) await appendTo(log, { valueBytes: 100 });
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   log.setHighWatermark(8);
   disk.mark(true);
-  await answered<number>((done) => log.applyRetention(9_000_000, done));
+  await promised<number>((done) => log.applyRetention(9_000_000, done));
   assert.equal(log.logStartOffset, 8);
   const choices = { random: new SeededRandom(1), maxDropped: 3, dropsPerStep: 50, allSubsetsUpTo: 10 };
   let states = 0;
@@ -33,7 +34,7 @@ test('producers are known after a kill, though retention had taken every segment
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 8; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
   log.setHighWatermark(8);
-  await answered<number>((done) => log.applyRetention(9_000_000, done));
+  await promised<number>((done) => log.applyRetention(9_000_000, done));
   assert.equal(log.logStartOffset, 8);
   const again = await openTestLog(disk.copy(), logFixture(), { config, cleanShutdown: false });
   assert.equal(again.producers.entryOf(7)?.lastSequence, 7);
@@ -49,7 +50,7 @@ test('a log is known to go on at its end, also where what tells so could not be 
     const log = await openTestLog(disk, logFixture(), { config });
     for (let i = 0; i < 8; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
     log.setHighWatermark(8);
-    const retain = () => answered<number>((done) => log.applyRetention(9_000_000, done));
+    const retain = () => promised<number>((done) => log.applyRetention(9_000_000, done));
     isFailing = true;
     await assert.rejects(retain(), { code: 'EMFILE' });
     isFailing = false;

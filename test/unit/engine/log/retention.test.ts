@@ -1,20 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CompressionCodec, CompressionError, compressionCodec } from '../../../../engine/base/codec.ts';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import { defaultLogConfig } from '../../../../engine/log/config.ts';
 import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import { batchAttributesOf, sealBatch, setBatchAttributes } from '../../../../engine/protocol/records/batch-view.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testBatch,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const segmented = { segmentBytes: 600, indexIntervalBytes: 100 };
@@ -27,9 +20,9 @@ async function filled(config = {}) {
   return { fixture, disk, log };
 }
 
-const retain = (log: PartitionLog, nowMs: number) => answered<number>((done) => log.applyRetention(nowMs, done));
+const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
 const lookUp = (log: PartitionLog, timestampMs: number) =>
-  answered<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+  promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
 const names = (disk: SimulatedDisk, suffix: string) =>
   Object.keys(disk.contents()).filter((name) => name.endsWith(suffix));
 
@@ -121,7 +114,7 @@ test('records without a time age from the last write to their segment, whoever o
   assert.equal(written.segmentCount, 1);
   assert.equal(await retain(written, lastWriteMs + 1000), 0, 'it was begun long ago, and written just now');
   assert.equal(written.nextRetentionMs, lastWriteMs + 1000);
-  await finished((done) => written.close(done));
+  await completed((done) => written.close(done));
   clock.advance(1000);
   const opened = await openTestLog(disk, fixture, choices);
   assert.equal(await retain(opened, lastWriteMs + 1000), 0);
@@ -196,7 +189,7 @@ test('the record with the greatest time is one that is written, whatever is on i
     log.stage(batch, 0, batch.length);
     assert.deepEqual(await lookUp(log, -3), latest);
   }
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   const { logEndOffset } = log;
   const last = { offset: logEndOffset - 1, timestampMs: 2_000_000 + logEndOffset - 1, leaderEpoch: 0 };
   assert.deepEqual(await lookUp(log, -3), last);
@@ -246,7 +239,7 @@ test('look-up by time inflates a batch within bounds, and answers its start wher
   setBatchAttributes(batch, 0, batchAttributesOf(batch, 0) | compressionCodec.gzip);
   sealBatch(batch, 0, checksum);
   log.stage(batch, 0, batch.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   assert.equal((await lookUp(log, 2_000_015)).offset, 3);
   fails = true;
   assert.equal((await lookUp(log, 2_000_015)).offset, 1);
@@ -265,7 +258,7 @@ test('segments roll by time of their first batch, by a full index and by offset'
   await appendTo(byOffset);
   const far = testBatch({ baseOffset: 0x80000000, partitionLeaderEpoch: 0 });
   byOffset.stage(far, 0, far.length);
-  await finished((done) => byOffset.submit(done));
+  await completed((done) => byOffset.submit(done));
   assert.equal(byOffset.segmentCount, 2);
   assert.equal(byOffset.logEndOffset, 0x80000001);
 });
@@ -314,8 +307,8 @@ test('a failed flush is answered, and takes the directory offline', async () => 
 test('a deleted topic leaves a renamed directory', async () => {
   const { disk, log } = await filled();
   const hex = '0123456789abcdef0123456789abcdef';
-  assert.equal(await answered<string | null>((done) => log.retire(hex, done)), `topic-0.${hex}-delete`);
+  assert.equal(await promised<string | null>((done) => log.retire(hex, done)), `topic-0.${hex}-delete`);
   assert.ok(Object.keys(disk.contents()).every((name) => name.startsWith(`topic-0.${hex}-delete/`)));
   const empty = await openTestLog(new SimulatedDisk(), logFixture());
-  assert.equal(await answered<string | null>((done) => empty.retire(hex, done)), null);
+  assert.equal(await promised<string | null>((done) => empty.retire(hex, done)), null);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '#engine/base/log-config.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
 import type { SealedSegment } from '#engine/log/sealed-segments.ts';
@@ -8,14 +9,7 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { cleanTestLog, jobsOver } from '../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../support/worlds/compaction-model.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 /** The time of all test records. */
@@ -31,8 +25,8 @@ async function tieredLog(batchCount: number, config: Partial<LogConfig> = {}, di
 }
 
 const next = (log: PartitionLog, nowMs = thenMs) =>
-  answered<SealedSegment | null>((done) => log.sealedSegments().next(nowMs, done));
-const retain = (log: PartitionLog, nowMs: number) => answered<number>((done) => log.applyRetention(nowMs, done));
+  promised<SealedSegment | null>((done) => log.sealedSegments().next(nowMs, done));
+const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
 const startsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset];
 
 test('segments are offered in order, but not the active one, and none with a record that waits', async () => {
@@ -57,13 +51,13 @@ test('a segment waits for its transaction, and a snapshot that is missing is mad
   assert.equal(await next(log), null);
   const marker = testMarker('abort', 0, { ...producer, baseOffset: 2, partitionLeaderEpoch: 0 });
   log.stage(marker, 0, marker.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   await appendTo(log);
   log.setHighWatermark(4);
   log.setHighestTieredOffset(0);
   const { producerSnapshot } = (await next(log))!;
   assert.equal(decodeProducerSnapshot(producerSnapshot, checksum)!.values().next().value!.currentTxnFirstOffset, 0);
-  await finished((done) => disk.remove('topic-0/00000000000000000002.snapshot', done));
+  await completed((done) => disk.remove('topic-0/00000000000000000002.snapshot', done));
   assert.deepEqual((await next(log))!.producerSnapshot, producerSnapshot);
   log.setHighestTieredOffset(1);
   assert.equal((await next(log))!.transactionIndex!.length, 34);
@@ -118,7 +112,7 @@ for (const isTiered of [true, false]) {
       builder.append(thenMs, Uint8Array.of(key), value);
       const batch = builder.build(checksum);
       log.stage(batch, 0, batch.length);
-      return finished((done) => log.submit(done));
+      return completed((done) => log.submit(done));
     };
     await put(97, Uint8Array.of(49));
     await put(97, null);

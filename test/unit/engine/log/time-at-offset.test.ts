@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '#engine/base/promised.ts';
 import { unreadTime } from '#engine/protocol/unread-times.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 test('the time at an offset is that of the next batch with records below the bound, over markers and segments', async () => {
@@ -29,7 +23,7 @@ test('the time at an offset is that of the next batch with records below the bou
         partitionLeaderEpoch: 0,
       });
       log.stage(marker, 0, marker.length);
-      await finished((done) => log.submit(done));
+      await completed((done) => log.submit(done));
       times.push(null);
     } else {
       const [count, timestampMs] = [1 + random.below(3), 1_000_000 + random.below(1000)];
@@ -41,7 +35,7 @@ test('the time at an offset is that of the next batch with records below the bou
   for (const bound of bounds) {
     for (let offset = -1; offset <= times.length + 1; offset++) {
       const expected = times.slice(Math.max(0, offset), bound).find((time) => time !== null) ?? unreadTime.none;
-      assert.equal(await answered((done) => log.timeAtOffset(offset, bound, done)), expected, `${offset} to ${bound}`);
+      assert.equal(await promised((done) => log.timeAtOffset(offset, bound, done)), expected, `${offset} to ${bound}`);
     }
   }
 });
@@ -49,5 +43,5 @@ test('the time at an offset is that of the next batch with records below the bou
 test('a batch without a timestamp has an unknown time', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { timestampMs: -1 });
-  assert.equal(await answered((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
+  assert.equal(await promised((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
 });

@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLimits } from '../../../../engine/base/limits.ts';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import { type AbortedTransaction, TransactionIndex } from '../../../../engine/log/transaction-index.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 test('what transactions were aborted among some records is found without a walk through all of the segment', () => {
@@ -59,10 +53,10 @@ test('a segment is read however many transactions were aborted in it', async (t)
     const marker = testMarker('abort', 0, { ...identity, baseOffset: log.nextOffset });
     log.stage(marker, 0, marker.length);
   }
-  await finished((done) => log.submit(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.submit(done));
+  await completed((done) => log.close(done));
   const again = await openTestLog(disk, logFixture(), { config });
-  const aborted = await answered<AbortedTransaction[]>((done) =>
+  const aborted = await promised<AbortedTransaction[]>((done) =>
     again.abortedTransactions(0, again.logEndOffset, done),
   );
   assert.equal(aborted.length, count);

@@ -1,23 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { LogError } from '../../../../engine/log/log-error.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
 import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
-import {
-  answered,
-  appendTo,
-  finished,
-  logFixture,
-  openTestLog,
-  readFrom,
-  testMarker,
-} from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const abortedIn = (log: PartitionLog) =>
-  answered<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
+  promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
 
 const config = { segmentBytes: 5000, indexIntervalBytes: 100 };
 
@@ -25,14 +18,14 @@ test('loading the indexes of a segment while it is truncated does not bring back
   const before = new SimulatedDisk();
   const written = await openTestLog(before, logFixture(), { config });
   while (written.segmentCount < 3) await appendTo(written, { valueBytes: 20 });
-  await finished((done) => written.flush(done));
-  await finished((done) => written.close(done));
+  await completed((done) => written.flush(done));
+  await completed((done) => written.close(done));
 
   const { disk, kinds, held } = holdingDisk([], { files: before.contents() });
   const log = await openTestLog(disk, logFixture(), { config });
   kinds.add('readFile').add('read');
   const cut = Math.floor(log.logEndOffset / 2) + 2;
-  const cutting = finished((done) => log.truncateTo(cut, done));
+  const cutting = completed((done) => log.truncateTo(cut, done));
   const reading = readFrom(log, cut - 1);
   assert.equal(held.length, 2, 'both load the indexes, a file at a time');
   // The reader gets the indexes while the truncation looks for its position.
@@ -66,7 +59,7 @@ test('a read during a truncation does not record positions of later batches', as
   const reading = readFrom(log, endOffset - 1);
   while (held.length === 0) await null;
   kinds.clear();
-  await finished((done) => log.truncateTo(10, done));
+  await completed((done) => log.truncateTo(10, done));
   while (log.logEndOffset < endOffset + 30) await appendTo(log, { valueBytes: 50 });
   held.shift()!();
   // The reader then has to look for the batch again.
@@ -84,15 +77,15 @@ test('an aborted transaction that was truncated does not return after a power cu
   await appendTo(written, { ...producer, isTransactional: true, baseSequence: 0 });
   const marker = testMarker('abort', 0, { ...producer, baseOffset: 2, partitionLeaderEpoch: 0 });
   written.stage(marker, 0, marker.length);
-  await finished((done) => written.submit(done));
-  await finished((done) => written.flush(done));
-  await finished((done) => written.close(done));
+  await completed((done) => written.submit(done));
+  await completed((done) => written.flush(done));
+  await completed((done) => written.close(done));
 
   const log = await openTestLog(disk, logFixture(), { config });
   assert.equal((await abortedIn(log)).length, 1);
-  await finished((done) => log.truncateTo(1, done));
+  await completed((done) => log.truncateTo(1, done));
   while (log.segmentCount < 2) await appendTo(log, { partitionLeaderEpoch: 1 });
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   const { recoveryPoint } = log;
   const left = disk.crash({ survives: ({ kind }) => kind === 'name' });
   const again = await openTestLog(left, logFixture(), { config, cleanShutdown: false, recoveryPoint });
@@ -111,7 +104,7 @@ test('while a log is cut, its open transactions stay hidden from readers of comm
   assert.equal(log.lastStableOffset, stable);
   kinds.add('read').add('readFile').add('truncate').add('sync').add('list');
   let isCut = false;
-  const cutting = finished((done) => log.truncateTo(log.logEndOffset - 1, done)).then(() => {
+  const cutting = completed((done) => log.truncateTo(log.logEndOffset - 1, done)).then(() => {
     isCut = true;
   });
   let steps = 0;
@@ -130,8 +123,8 @@ test('a completed truncation is durable', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 10; i++) await appendTo(log);
-  await finished((done) => log.flush(done));
-  await finished((done) => log.truncateTo(4, done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.truncateTo(4, done));
   const left = disk.crash({ survives: () => false });
   const again = await openTestLog(left, logFixture(), { config, cleanShutdown: false });
   assert.equal(again.logEndOffset, 4);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
+import { completed } from '#engine/base/promised.ts';
 import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
 import { LogError } from '#engine/log/log-error.ts';
 import { FollowedPartition } from '#engine/replica/follower.ts';
 import { checksum } from '#native/checksum.ts';
-import { finished, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -23,7 +24,7 @@ async function durableFollower() {
     });
     return found;
   };
-  await finished((done) => partition.log.flush(done));
+  await completed((done) => partition.log.flush(done));
   partition.published.recoveryPoint();
   await node.writeCheckpoints();
   assert.equal(checkpointed(), 4);

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { configureShard } from '../../../support/nodes/configure-shard.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
-import { finished, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
 test('what a leader appends is on its followers before acks=all is answered', async () => {
@@ -350,7 +351,7 @@ test('followers copy batches of the old formats as they are', async () => {
   const { log } = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 20)), ...(await oldRecords(1, 20, 40))];
   for (const batch of old) log.stage(batch, 0, batch.length);
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   assert.deepEqual(await cluster.produceAndWait(1, 0, testBatch({ count: 3 })), { errorCode: 0, baseOffset: 40 });
   for (const node of cluster.nodes.values()) {
     const copy = node.partition(clusterTopic, 0).log;
@@ -366,7 +367,7 @@ test('a log with batches of the old formats is moved to another directory as it 
   const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 200)), ...(await oldRecords(1, 200, 400))];
   for (const batch of old) partition.log.stage(batch, 0, batch.length);
-  await finished((done) => partition.log.submit(done));
+  await completed((done) => partition.log.submit(done));
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.baseOffset, 400);
   const target = 1 - partition.logDirectory;
   assert.equal(await cluster.moveLog(1, clusterTopic, 0, target), 0);

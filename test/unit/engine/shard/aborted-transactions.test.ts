@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeFetchRequest } from '../../../../engine/protocol/generated/fetch-request.js';
+import { completed } from '../../../../engine/base/promised.ts';
 import { decodeFetchResponse, type PartitionData } from '../../../../engine/protocol/generated/fetch-response.js';
-import { encodeRequestHeader } from '../../../../engine/protocol/generated/request-header.js';
 import { Reader } from '../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
 import { arenaClass } from '../../../../engine/ring/arena.ts';
-import { appendTo, finished, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
+import { fetchFrame } from '../../../support/worlds/request-frames.ts';
 import { type FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -22,21 +21,16 @@ async function fill(disk: SimulatedDisk, partition: number): Promise<void> {
   for (const producerId of [7n, 8n, 9n]) {
     const marker = testMarker('abort', 0, { baseOffset: log.nextOffset, producerId, producerEpoch: 0 });
     log.stage(marker, 0, marker.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
   await appendTo(log);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
 }
 
 function fetch(partition: number, offset: number, isolationLevel: number, partitionMaxBytes: number): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  encodeRequestHeader(writer, { requestApiKey: 1, requestApiVersion: version, correlationId: 1, clientId: 't' }, 2);
   const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes }];
   const topics = [{ topic: topic.name, partitions }];
-  encodeFetchRequest(writer, { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, isolationLevel, topics }, version);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
+  return fetchFrame({ maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, isolationLevel, topics }, version);
 }
 
 async function fetched(group: ShardGroup, client: FakeClient, request: Uint8Array): Promise<PartitionData> {

@@ -2,19 +2,16 @@ import assert from 'node:assert/strict';
 import { readSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import type { FileRange } from '../../../../engine/base/transport.ts';
-import { encodeFetchRequest } from '../../../../engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { encodeProduceRequest } from '../../../../engine/protocol/generated/produce-request.js';
-import { encodeRequestHeader } from '../../../../engine/protocol/generated/request-header.js';
 import { Reader } from '../../../../engine/protocol/reader.ts';
 import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../../engine/protocol/records/split-batches.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
 import { arenaClass } from '../../../../engine/ring/arena.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { quickDirectory } from '../../../support/worlds/quick-directory.ts';
 import { realDisk } from '../../../support/worlds/real-disk.ts';
+import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { FakeClient, type GroupTopic, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const topic: GroupTopic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 6 };
@@ -32,25 +29,11 @@ class FileClient extends FakeClient {
   }
 }
 
-function frame(apiKey: number, version: number, body: (writer: Writer) => void): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  encodeRequestHeader(
-    writer,
-    { requestApiKey: apiKey, requestApiVersion: version, correlationId: 1, clientId: 't' },
-    2,
-  );
-  body(writer);
-  const bytes = writer.toBytes().slice();
-  new DataView(bytes.buffer).setInt32(0, bytes.length - 4);
-  return bytes;
-}
-
 function produce(value: number, acks = -1): Uint8Array {
   const records = (index: number) => testBatch({ valueBytes: 48 * 1024 + 1000 * index + value });
   const partitionData = Array.from({ length: topic.partitions }, (_, index) => ({ index, records: records(index) }));
   const request = { acks, timeoutMs: 1000, topicData: [{ name: topic.name, partitionData }] };
-  return frame(0, versions.produce, (writer) => encodeProduceRequest(writer, request, versions.produce));
+  return produceFrame(request, versions.produce);
 }
 
 function fetch(offset: number, replicaId = -1, partitionMaxBytes = 200_000): Uint8Array {
@@ -63,7 +46,7 @@ function fetch(offset: number, replicaId = -1, partitionMaxBytes = 200_000): Uin
     maxBytes: 50 << 20,
     topics: [{ topic: topic.name, partitions }],
   };
-  return frame(1, versions.fetch, (writer) => encodeFetchRequest(writer, request, versions.fetch));
+  return fetchFrame(request, versions.fetch);
 }
 
 async function filledGroup(t: TestContext, shards: number, replicas = [1]): Promise<ShardGroup> {

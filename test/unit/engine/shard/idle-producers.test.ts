@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
-import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
 import { decodeProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { fetchMessage, versions } from '../../../support/clients/messages.ts';
 import { requestFrame } from '../../../support/clients/test-connection.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { produceFrame } from '../../../support/worlds/request-frames.ts';
 import { FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 2 };
@@ -20,16 +19,10 @@ const producers = 50;
 
 /** To a partition of each shard, or of one. */
 function produce(group: ShardGroup, valueBytes: number, partitions = [0, 1]): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  const header = { requestApiKey: 0, requestApiVersion: version, correlationId: 1, clientId: 'test' };
-  encodeRequestHeader(writer, header, 2);
   const records = testBatch({ valueBytes, timestampMs: group.clock.wallMs() });
   const partitionData = partitions.map((index) => ({ index, records }));
   const topicData = [{ name: topic.name, partitionData }];
-  encodeProduceRequest(writer, { acks: -1, timeoutMs: 1000, topicData }, version);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
+  return produceFrame({ acks: -1, timeoutMs: 1000, topicData }, version);
 }
 
 function connect(group: ShardGroup): FakeClient {

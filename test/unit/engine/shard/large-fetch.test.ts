@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeFetchRequest } from '../../../../engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { encodeProduceRequest } from '../../../../engine/protocol/generated/produce-request.js';
-import { encodeRequestHeader } from '../../../../engine/protocol/generated/request-header.js';
 import { Reader } from '../../../../engine/protocol/reader.ts';
 import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
+import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const fetchVersion = 12;
@@ -15,16 +12,6 @@ const produceVersion = 9;
 const partitions = 90_000;
 
 const topic = { name: 'many', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions };
-
-function frame(apiKey: number, apiVersion: number, body: (writer: Writer) => void): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  const header = { requestApiKey: apiKey, requestApiVersion: apiVersion, correlationId: 1, clientId: 'test' };
-  encodeRequestHeader(writer, header, 2);
-  body(writer);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
-}
 
 function fetchAll(): Uint8Array {
   const asked = Array.from({ length: partitions }, (_, partition) => ({
@@ -34,7 +21,7 @@ function fetchAll(): Uint8Array {
   }));
   const topics = [{ topic: topic.name, partitions: asked }];
   const request = { maxWaitMs: 500, minBytes: 1, maxBytes: 50 << 20, topics };
-  return frame(1, fetchVersion, (writer) => encodeFetchRequest(writer, request, fetchVersion));
+  return fetchFrame(request, fetchVersion);
 }
 
 function produceTo(partition: number, nowMs: number): Uint8Array {
@@ -42,7 +29,7 @@ function produceTo(partition: number, nowMs: number): Uint8Array {
   records.append(nowMs, null, new Uint8Array(10), []);
   const partitionData = [{ index: partition, records: records.build(checksum) }];
   const request = { acks: -1, timeoutMs: 1000, topicData: [{ name: topic.name, partitionData }] };
-  return frame(0, produceVersion, (writer) => encodeProduceRequest(writer, request, produceVersion));
+  return produceFrame(request, produceVersion);
 }
 
 test('more partitions of another shard than a list has room for are fetched, and each of them is waited for', async () => {

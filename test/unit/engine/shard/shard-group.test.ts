@@ -2,30 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '../../../../engine/base/limits.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { encodeFetchRequest } from '../../../../engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse, type FetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { encodeProduceRequest } from '../../../../engine/protocol/generated/produce-request.js';
 import { decodeProduceResponse, type ProduceResponse } from '../../../../engine/protocol/generated/produce-response.js';
-import { encodeRequestHeader } from '../../../../engine/protocol/generated/request-header.js';
 import { Reader } from '../../../../engine/protocol/reader.ts';
 import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
+import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { type FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 8 };
 const produceVersion = 9;
 const fetchVersion = 12;
-
-function frame(apiKey: number, version: number, correlationId: number, body: (writer: Writer) => void): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  const header = { requestApiKey: apiKey, requestApiVersion: version, correlationId, clientId: 'test' };
-  encodeRequestHeader(writer, header, 2);
-  body(writer);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
-}
 
 function batch(values: readonly string[], nowMs: number): Uint8Array {
   const builder = new BatchBuilder({});
@@ -33,10 +20,19 @@ function batch(values: readonly string[], nowMs: number): Uint8Array {
   return builder.build(checksum);
 }
 
+function oneRecordEach(partitions: readonly number[], nowMs: number): Map<number, Uint8Array> {
+  return new Map(partitions.map((partition) => [partition, batch(['a'], nowMs)]));
+}
+
+/** Offset 0 in each of them, in this order. */
+function fromStart(...partitions: readonly number[]): Map<number, number> {
+  return new Map(partitions.map((partition) => [partition, 0]));
+}
+
 function produce(correlationId: number, records: ReadonlyMap<number, Uint8Array>, acks = -1): Uint8Array {
   const partitionData = [...records].map(([index, bytes]) => ({ index, records: bytes }));
   const request = { acks, timeoutMs: 1000, topicData: [{ name: topic.name, partitionData }] };
-  return frame(0, produceVersion, correlationId, (writer) => encodeProduceRequest(writer, request, produceVersion));
+  return produceFrame(request, produceVersion, correlationId);
 }
 
 interface FetchOptions {
@@ -58,7 +54,7 @@ function fetch(correlationId: number, offsets: ReadonlyMap<number, number>, opti
     maxBytes: options.maxBytes ?? 50 << 20,
     topics: [{ topic: topic.name, partitions }],
   };
-  return frame(1, fetchVersion, correlationId, (writer) => encodeFetchRequest(writer, request, fetchVersion));
+  return fetchFrame(request, fetchVersion, correlationId);
 }
 
 function produced(answer: Uint8Array): ProduceResponse['responses'][number]['partitionResponses'] {
@@ -109,26 +105,8 @@ test('requests cut at every byte are the same requests', async () => {
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(1);
   const nowMs = group.clock.wallMs();
-  client.send(
-    produce(
-      1,
-      new Map([
-        [0, batch(['a'], nowMs)],
-        [3, batch(['b'], nowMs)],
-      ]),
-    ),
-    1,
-  );
-  client.send(
-    fetch(
-      2,
-      new Map([
-        [0, 0],
-        [3, 0],
-      ]),
-    ),
-    1,
-  );
+  client.send(produce(1, oneRecordEach([0, 3], nowMs)), 1);
+  client.send(fetch(2, fromStart(0, 3)), 1);
   await group.settle();
   const answers = client.answers();
   assert.deepEqual(correlationIds(answers), [1, 2]);
@@ -158,28 +136,11 @@ test('acks=0 gets no reply, and a failure of it closes the connection', async ()
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
-  client.send(
-    produce(
-      1,
-      new Map([
-        [0, batch(['a'], nowMs)],
-        [1, batch(['a'], nowMs)],
-      ]),
-      0,
-    ),
-  );
-  client.send(
-    fetch(
-      2,
-      new Map([
-        [0, 0],
-        [1, 0],
-      ]),
-    ),
-  );
+  client.send(produce(1, oneRecordEach([0, 1], nowMs), 0));
+  client.send(fetch(2, fromStart(0, 1)));
   await group.settle();
   assert.deepEqual(correlationIds(client.answers()), [2]);
-  client.send(produce(3, new Map([[77, batch(['a'], nowMs)]]), 0));
+  client.send(produce(3, oneRecordEach([77], nowMs), 0));
   await group.settle();
   assert.equal(client.isDestroyed, true);
 });
@@ -191,7 +152,7 @@ test('what waits for replicas on a shard that dies is answered, for its outcome 
   // Of some the shard was told that they wait, and of others nothing yet.
   const requests = 2 * limits.unansweredWaitsPerPeer + 1;
   for (let id = 0; id < requests; id++) {
-    client.send(produce(id, new Map([0, 1, 2, 3].map((partition) => [partition, batch(['a'], nowMs)]))));
+    client.send(produce(id, oneRecordEach([0, 1, 2, 3], nowMs)));
   }
   await group.settle();
   assert.deepEqual(client.answers(), []);
@@ -230,17 +191,7 @@ test('a fetch waits for min_bytes over several shards, and is answered when they
 test('a fetch that gets nothing is answered when its time is up', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(1);
-  consumer.send(
-    fetch(
-      5,
-      new Map([
-        [0, 0],
-        [1, 0],
-        [2, 0],
-      ]),
-      { maxWaitMs: 300 },
-    ),
-  );
+  consumer.send(fetch(5, fromStart(0, 1, 2), { maxWaitMs: 300 }));
   await group.settle();
   group.clock.advance(299);
   await group.settle();
@@ -279,32 +230,12 @@ test('max_bytes is dealt out in the order of the request, and the first batch is
   const group = new ShardGroup(3, [topic]);
   const client = group.connect(2);
   await fill(group, client, [40, 40, 40, 40]);
-  client.send(
-    fetch(
-      1,
-      new Map([
-        [0, 0],
-        [1, 0],
-        [2, 0],
-        [3, 0],
-      ]),
-      { maxBytes: 5000 },
-    ),
-  );
+  client.send(fetch(1, fromStart(0, 1, 2, 3), { maxBytes: 5000 }));
   await group.settle();
   const sizes = fetched(client.answers()[0]!).map(({ records }) => records?.length ?? 0);
   assert.ok(sizes[0]! > 2000 && sizes[1]! > 2000, `${sizes}`);
   assert.deepEqual(sizes.slice(2), [0, 0]);
-  client.send(
-    fetch(
-      2,
-      new Map([
-        [1, 0],
-        [0, 0],
-      ]),
-      { maxBytes: 10 },
-    ),
-  );
+  client.send(fetch(2, fromStart(1, 0), { maxBytes: 10 }));
   await group.settle();
   const small = fetched(client.answers()[0]!).map(({ records }) => records?.length ?? 0);
   assert.ok(small[0]! > 2000, 'one batch at least');
@@ -318,7 +249,7 @@ test('who takes no bytes of a partition gets its first batch all the same', asyn
   for (const shard of [0, 1]) {
     const client = group.connect(shard);
     for (const partition of [0, 1]) {
-      client.send(fetch(1, new Map([[partition, 0]]), { partitionMaxBytes: 0 }));
+      client.send(fetch(1, fromStart(partition), { partitionMaxBytes: 0 }));
       await group.settle();
       const [answer] = client.answers();
       assert.ok(answer !== undefined, `partition ${partition} by shard ${shard}: no answer`);
@@ -332,35 +263,14 @@ test('a connection that goes while its fetch waits leaves nothing behind', async
   const producer = group.connect(0);
   for (const shard of [0, 1]) {
     const consumer = group.connect(shard);
-    consumer.send(
-      fetch(
-        1,
-        new Map([
-          [0, 0],
-          [1, 0],
-          [2, 0],
-          [3, 0],
-        ]),
-        { maxWaitMs: 60_000 },
-      ),
-    );
+    consumer.send(fetch(1, fromStart(0, 1, 2, 3), { maxWaitMs: 60_000 }));
     await group.settle();
     consumer.close();
     await group.settle();
   }
   await fill(group, producer, [1, 1, 1, 1]);
   const consumer = group.connect(1);
-  consumer.send(
-    fetch(
-      2,
-      new Map([
-        [0, 0],
-        [1, 0],
-        [2, 0],
-        [3, 0],
-      ]),
-    ),
-  );
+  consumer.send(fetch(2, fromStart(0, 1, 2, 3)));
   await group.settle();
   assert.equal(fetched(consumer.answers()[0]!).length, 4);
 });
@@ -372,15 +282,7 @@ test('a peer that does not read stops being served, and nobody else does', async
   await fill(group, other, [4000, 4000, 4000, 4000]);
   deaf.holdsWrites = true;
   let sent = 0;
-  const request = fetch(
-    1,
-    new Map([
-      [0, 0],
-      [1, 0],
-      [2, 0],
-      [3, 0],
-    ]),
-  );
+  const request = fetch(1, fromStart(0, 1, 2, 3));
   while (!deaf.isPaused && sent < 1000) {
     deaf.send(request);
     sent += 1;
@@ -388,7 +290,7 @@ test('a peer that does not read stops being served, and nobody else does', async
   }
   assert.ok(sent < 1000, 'reading was paused');
   assert.ok(deaf.unsentBytes() < 32 << 20, `${deaf.unsentBytes()} bytes are queued`);
-  other.send(fetch(9, new Map([[0, 0]])));
+  other.send(fetch(9, fromStart(0)));
   await group.settle();
   assert.deepEqual(correlationIds(other.answers()), [9]);
   deaf.release();

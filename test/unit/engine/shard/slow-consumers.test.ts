@@ -2,34 +2,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
-import { encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import { Reader } from '#engine/protocol/reader.ts';
-import { Writer } from '#engine/protocol/writer.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { type FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 40 };
 const indexes = Array.from({ length: topic.partitions }, (_, index) => index);
 const versions = { produce: 9, fetch: 12 };
 
-function frame(apiKey: number, version: number, body: (writer: Writer) => void): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  const header = { requestApiKey: apiKey, requestApiVersion: version, correlationId: 1, clientId: 'test' };
-  encodeRequestHeader(writer, header, 2);
-  body(writer);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
-}
-
 function fetchOf(replicaId: number): Uint8Array {
   const partitions = indexes.map((partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: 1 << 20 }));
   const topics = [{ topic: topic.name, partitions }];
   const request = { replicaId, maxWaitMs: 500, minBytes: 1, maxBytes: 50 << 20, topics };
-  return frame(1, versions.fetch, (writer) => encodeFetchRequest(writer, request, versions.fetch));
+  return fetchFrame(request, versions.fetch);
 }
 
 const fetchAll = fetchOf(-1);
@@ -41,11 +28,7 @@ async function filledGroup(): Promise<ShardGroup> {
   for (const index of indexes) {
     const records = testBatch({ valueBytes: 900_000, timestampMs: group.clock.wallMs() });
     const topicData = [{ name: topic.name, partitionData: [{ index, records }] }];
-    producer.send(
-      frame(0, versions.produce, (writer) =>
-        encodeProduceRequest(writer, { acks: -1, timeoutMs: 1000, topicData }, versions.produce),
-      ),
-    );
+    producer.send(produceFrame({ acks: -1, timeoutMs: 1000, topicData }, versions.produce));
     await group.settle();
   }
   assert.equal(producer.answers().length, topic.partitions);

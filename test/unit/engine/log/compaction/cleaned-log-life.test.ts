@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed, promised } from '../../../../../engine/base/promised.ts';
 import type { CleaningPlan } from '../../../../../engine/log/compaction/plan-cleaning.ts';
 import { readEndTransactionMarker } from '../../../../../engine/log/control-record.ts';
 import type { PartitionLog } from '../../../../../engine/log/partition-log.ts';
@@ -15,7 +16,7 @@ import { compression } from '../../../../../native-bindings/compression.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../../support/worlds/compaction-model.ts';
-import { answered, finished, logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 
 interface Written {
@@ -105,7 +106,7 @@ class Life {
     const batch = builder.build(checksum);
     log.stage(batch, 0, batch.length);
     if (isTransactional && random.oneIn(3)) this.#end(producerId, random.oneIn(2) ? 'commit' : 'abort');
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
     if (random.oneIn(3)) log.setHighWatermark(log.logEndOffset);
   }
 
@@ -123,7 +124,7 @@ class Life {
   async #clean(): Promise<void> {
     const [random, log, disk] = [this.#random, this.#log, this.#disk];
     const { clock } = this.#fixture;
-    const plan = await answered<CleaningPlan>((done) => log.planCleaning(clock.nowMs, done));
+    const plan = await promised<CleaningPlan>((done) => log.planCleaning(clock.nowMs, done));
     const jobs = jobsOver(disk, {
       request: (asked) => ({ ...asked, segmentBytes: random.oneIn(2) ? 1 : 2000 }),
       beforeReplace: () => (random.oneIn(4) && log === this.#log ? this.#delete() : undefined),
@@ -142,15 +143,15 @@ class Life {
     if (this.#random.oneIn(2)) {
       log.deleteRecordsBefore(Math.min(log.highWatermark, log.logStartOffset + this.#random.below(20)));
     }
-    await answered<number>((done) => log.applyRetention(this.#fixture.clock.nowMs, done));
+    await promised<number>((done) => log.applyRetention(this.#fixture.clock.nowMs, done));
   }
 
   /** As a follower does: never what is committed, and for a new leader. */
   async #truncate(): Promise<void> {
     const log = this.#log;
     const offset = Math.max(log.highWatermark, log.logEndOffset - this.#random.below(40));
-    await finished((done) => log.truncateTo(offset, done));
-    await finished((done) => log.flush(done));
+    await completed((done) => log.truncateTo(offset, done));
+    await completed((done) => log.flush(done));
     await this.#settle();
   }
 
@@ -158,9 +159,9 @@ class Life {
   async #restart(): Promise<void> {
     const log = this.#log;
     const how = this.#random.below(3);
-    if (how !== 1) await finished((done) => log.flush(done));
+    if (how !== 1) await completed((done) => log.flush(done));
     const { recoveryPoint, logStartOffset, cleanedOffset, highWatermark } = log;
-    if (how === 0) await finished((done) => log.close(done));
+    if (how === 0) await completed((done) => log.close(done));
     this.#disk = how === 2 ? this.#disk.crash({}, this.#options) : this.#disk.copy(this.#options);
     this.#cleaning = undefined;
     const checkpoints = { recoveryPoint, logStartOffset, highWatermark };
@@ -182,7 +183,7 @@ class Life {
     for (const [producerId, { currentTxnFirstOffset }] of log.producers.entries()) {
       if (currentTxnFirstOffset >= 0) this.#end(Number(producerId), 'abort');
     }
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
 
   /** Who reads the log from its start has the newest value of each key, and none that was deleted. */
@@ -209,7 +210,7 @@ class Life {
   /** Who reads only what is committed, and goes by what it is told of aborted transactions, finds the same records. */
   async #checkCommitted(): Promise<void> {
     const { logStartOffset, lastStableOffset } = this.#log;
-    const coming = await answered<AbortedTransaction[]>((done) =>
+    const coming = await promised<AbortedTransaction[]>((done) =>
       this.#log.abortedTransactions(logStartOffset, lastStableOffset, done),
     );
     coming.sort((a, b) => a.firstOffset - b.firstOffset);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../../../../engine/base/promised.ts';
 import { batchBaseOffset, batchLastOffset } from '../../../../../engine/protocol/records/batch-view.ts';
 import { compression } from '../../../../../native-bindings/compression.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../../../../support/worlds/compaction-model.ts';
-import { finished, logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
@@ -86,10 +87,10 @@ async function runModel(random: SeededRandom): Promise<number> {
   async function checkReopened(before: typeof log, onDisk: SimulatedDisk, chance: SeededRandom): Promise<typeof log> {
     const known = producersOf(before);
     const { cleanedOffset, logEndOffset } = before;
-    await finished((done) => before.close(done));
+    await completed((done) => before.close(done));
     if (chance.oneIn(2)) {
       for (const name of Object.keys(onDisk.contents())) {
-        if (name.endsWith('.snapshot')) await finished((done) => onDisk.remove(name, done));
+        if (name.endsWith('.snapshot')) await completed((done) => onDisk.remove(name, done));
       }
     }
     const cleanShutdown = chance.oneIn(2);

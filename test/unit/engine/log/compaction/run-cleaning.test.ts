@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CompressionError } from '../../../../../engine/base/codec.ts';
+import { completed, promised } from '../../../../../engine/base/promised.ts';
 import type { CleaningReport } from '../../../../../engine/log/compaction/cleaning-request.ts';
 import type { CleaningPlan } from '../../../../../engine/log/compaction/plan-cleaning.ts';
 import { defaultLogConfig } from '../../../../../engine/log/config.ts';
@@ -14,8 +15,6 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { cleanTestLog, type JobHooks, jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../../support/worlds/compaction-model.ts';
 import {
-  answered,
-  finished,
   type LogFixture,
   logFixture,
   openTestLog,
@@ -63,7 +62,7 @@ async function append(
     );
     const bytes = await builder.buildCompressed(checksum, compression, codec);
     log.stage(bytes, 0, bytes.length);
-    await finished((done) => log.submit(done));
+    await completed((done) => log.submit(done));
   }
   log.setHighWatermark(log.logEndOffset);
 }
@@ -78,13 +77,13 @@ async function filled(
   const fixture = logFixture(compression);
   const log = await openTestLog(disk, fixture, { config: { ...config, ...changes } });
   await append(log, fixture, count, codec);
-  await finished((done) => log.flush(done));
+  await completed((done) => log.flush(done));
   assert.ok(count < 60 || log.segmentCount >= 5);
   return { disk, fixture, log };
 }
 
 const planOf = (log: PartitionLog, nowMs: number): Promise<CleaningPlan> =>
-  answered<CleaningPlan>((done) => log.planCleaning(nowMs, done));
+  promised<CleaningPlan>((done) => log.planCleaning(nowMs, done));
 
 const strays = (disk: SimulatedDisk): string[] =>
   Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
@@ -115,7 +114,7 @@ test('reads, look-ups and appends go on while segments are replaced', async () =
         reads++;
       }
       const timestampMs = 1_000_000 + random.below(5000);
-      const found = await answered<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+      const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
       assert.ok(found.offset >= 0 && found.timestampMs >= timestampMs);
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -131,7 +130,7 @@ test('reads, look-ups and appends go on while segments are replaced', async () =
   isOver = true;
   await Promise.all(readers);
   assert.ok(reads > 50, `${reads} reads`);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   assert.deepEqual(strays(disk), []);
 });
 
@@ -141,7 +140,7 @@ test('to be closed, or truncated, makes an end of a cleaning first', async () =>
     let ending: Promise<void> | undefined;
     const beforeReplace = (): void => {
       // The segment lies there, complete; what comes now is to find it gone.
-      ending ??= finished((done) => (how === 'close' ? log.close(done) : log.truncateTo(7, done)));
+      ending ??= completed((done) => (how === 'close' ? log.close(done) : log.truncateTo(7, done)));
     };
     const report = await cleanTestLog(log, jobsOver(disk, { beforeReplace }), fixture.clock.nowMs);
     await ending;
@@ -173,7 +172,7 @@ test('truncation below the cleaned offset takes it back', async () => {
   const { disk, fixture, log } = await filled();
   await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.ok(log.cleanedOffset > 20);
-  await finished((done) => log.truncateTo(20, done));
+  await completed((done) => log.truncateTo(20, done));
   assert.ok(log.cleanedOffset <= 20);
 });
 
@@ -185,7 +184,7 @@ test('segments that retention deletes meanwhile are left out', async () => {
     if (isDeleted) return;
     isDeleted = true;
     log.deleteRecordsBefore(15);
-    await answered<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+    await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
   };
   const settings = { ...testSettings };
   const request = (asked: Parameters<NonNullable<Parameters<typeof jobsOver>[1] & object>['request'] & object>[0]) => ({
@@ -208,7 +207,7 @@ test('what was to become one with a segment that retention deleted meanwhile is 
     if (isDeleted) return;
     isDeleted = true;
     log.deleteRecordsBefore(10);
-    assert.equal(await answered<number>((done) => log.applyRetention(fixture.clock.nowMs, done)), 1);
+    assert.equal(await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done)), 1);
   };
   const inThrees: JobHooks['request'] = (asked) => ({ ...asked, segmentBytes: 3000 });
   await cleanTestLog(log, jobsOver(disk, { beforeReplace, request: inThrees }), fixture.clock.nowMs);
@@ -231,8 +230,8 @@ test('what a transaction committed stays, though retention deletes one that its 
     writer.stage(marker, 0, marker.length);
     await append(writer, fixture, 20);
   }
-  await finished((done) => writer.flush(done));
-  await finished((done) => writer.close(done));
+  await completed((done) => writer.flush(done));
+  await completed((done) => writer.close(done));
 
   let isSlow = false;
   let readIndex: (() => void) | undefined;
@@ -252,7 +251,7 @@ test('what a transaction committed stays, though retention deletes one that its 
   await new Promise((resolve) => setImmediate(resolve));
   isSlow = false;
   log.deleteRecordsBefore(20);
-  const deleting = answered<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+  const deleting = promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
   readIndex!();
   assert.ok((await deleting) > 0);
   assert.equal((await cleaning).status, 'cleaned');
@@ -325,7 +324,7 @@ test('what a cleaning left that broke off does not cost the records of a later o
   const { disk, fixture, log } = await filled({}, { fault });
   await append(log, fixture, 60, 0, 1000);
   const left = disk.file(`topic-0/${'1'.padStart(20, '0')}.log.cleaned`);
-  await answered<number>((done) => disk.write(left, 0, [new Uint8Array(1)], done));
+  await promised<number>((done) => disk.write(left, 0, [new Uint8Array(1)], done));
   await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.equal(disk.isOnline(), false);
   const again = await openTestLog(disk.copy(), fixture, { config, cleanShutdown: false, recoveryPoint: 120 });
@@ -384,11 +383,11 @@ test('an active segment of a compacted topic rolls when max.compaction.lag.ms is
 
 test('of a log that was closed, or whose topic was deleted, nothing is to be cleaned', async () => {
   const { disk, fixture, log } = await filled();
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
   const changes = { ...config, maxCompactionLagMs: 10_000 };
   for (const end of [
-    (again: PartitionLog) => finished((done) => again.retire('0'.repeat(32), done)),
-    (again: PartitionLog) => finished((done) => again.close(done)),
+    (again: PartitionLog) => completed((done) => again.retire('0'.repeat(32), done)),
+    (again: PartitionLog) => completed((done) => again.close(done)),
   ]) {
     const again = await openTestLog(disk.copy(), fixture, { config: changes, highWatermark: 60 });
     await end(again);
@@ -416,11 +415,11 @@ test('a log whose records all have timestamp 0 is cleaned, also when it was open
         .append(0, Buffer.from(`key ${i % 4}`), new Uint8Array(50))
         .build(checksum);
       log.stage(batch, 0, batch.length);
-      await finished((done) => log.submit(done));
+      await completed((done) => log.submit(done));
     }
     const report = await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
     assert.equal(report.status, 'cleaned', report.detail);
-    await finished((done) => log.close(done));
+    await completed((done) => log.close(done));
     disk = new SimulatedDisk({ files: disk.contents() });
     const { logEndOffset } = log;
     log = await openTestLog(disk, fixture, { config, recoveryPoint: logEndOffset, highWatermark: logEndOffset });

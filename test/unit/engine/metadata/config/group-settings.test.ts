@@ -3,13 +3,10 @@ import { test } from 'node:test';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { consumerGroupSettings } from '#engine/metadata/config/group-settings.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { leastProperties } from '../../../../support/samples/least-properties.ts';
 
 const properties = {
-  'process.roles': 'broker,controller',
-  'node.id': '1',
-  listeners: 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',
-  'controller.listener.names': 'CONTROLLER',
-  'controller.quorum.bootstrap.servers': '127.0.0.1:2',
+  ...leastProperties,
   'group.consumer.max.session.timeout.ms': '55000',
 };
 

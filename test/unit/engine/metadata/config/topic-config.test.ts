@@ -5,20 +5,10 @@ import { defaultLogConfig } from '../../../../../engine/log/config.ts';
 import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '../../../../../engine/metadata/config/topic-config.ts';
+import { leastProperties } from '../../../../support/samples/least-properties.ts';
 
 function broker(properties: Readonly<Record<string, string>>, dynamic: Readonly<Record<string, string>> = {}) {
-  const fixed = parseBrokerConfig(
-    new Map(
-      Object.entries({
-        'process.roles': 'broker,controller',
-        'node.id': '1',
-        listeners: 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',
-        'controller.listener.names': 'CONTROLLER',
-        'controller.quorum.bootstrap.servers': '127.0.0.1:2',
-        ...properties,
-      }),
-    ),
-  );
+  const fixed = parseBrokerConfig(new Map(Object.entries({ ...leastProperties, ...properties })));
   return resolveBroker(fixed, { ...noDynamicConfigs, clusterWide: new Map(Object.entries(dynamic)) });
 }
 

@@ -13,16 +13,13 @@ import {
 } from '../../../../../engine/metadata/config/validate.ts';
 import { goldenFiles, liveProperties, readGolden } from '../../../../golden/config/apache-config.ts';
 import { assertProportional } from '../../../../support/nodes/growth.ts';
+import { leastProperties } from '../../../../support/samples/least-properties.ts';
 
 const fixed = parseBrokerConfig(
   new Map(
     Object.entries({
-      'process.roles': 'broker,controller',
-      'node.id': '1',
-      listeners: 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',
+      ...leastProperties,
       'advertised.listeners': 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',
-      'controller.listener.names': 'CONTROLLER',
-      'controller.quorum.bootstrap.servers': '127.0.0.1:2',
       'num.io.threads': '2',
       'log.cleaner.dedupe.buffer.size': '2097152',
       ...liveProperties,

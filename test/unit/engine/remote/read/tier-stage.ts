@@ -1,6 +1,7 @@
 /** A tier in memory with both sides of its reads, and a partition whose records lie only there. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { completed } from '#engine/base/promised.ts';
 import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
 import { formatEpochs } from '#engine/log/epoch-checkpoint.ts';
 import { OffsetIndex } from '#engine/log/offset-index.ts';
@@ -21,7 +22,7 @@ import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { compression } from '../../../../../native-bindings/compression.ts';
 import { idOf } from '../../../../support/samples/tiered-segments.ts';
 import { serverProperties } from '../../../../support/worlds/controller-fixture.ts';
-import { finished, logFixture, openTestLog, testTopicId } from '../../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog, testTopicId } from '../../../../support/worlds/log-fixture.ts';
 import { MemoryBucket } from '../../../../support/worlds/memory-bucket.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { linkedPair } from '../../../../support/worlds/memory-metadata-topic.ts';
@@ -95,7 +96,7 @@ export class TierStage {
   async partition(): Promise<Partition> {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
     const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs, producerSnapshot: null };
-    await finished((done) => log.beginWith(beginning, done));
+    await completed((done) => log.beginWith(beginning, done));
     return { identity, log, watches: new Watches(), isOnline: true, readError: () => 0 } as unknown as Partition;
   }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
+import { completed } from '#engine/base/promised.ts';
 import { encodeGroupRecord } from '#engine/groups/group-records.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -20,7 +21,6 @@ import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { type OldRecord, oldBatch, oldWrapper } from '../../../../support/samples/old-batches.ts';
-import { finished } from '../../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 import {
@@ -263,7 +263,7 @@ test('offsets that were committed in records of magic 0 and 1 are read, compress
     const tombstone = { ...committed(magic, null), offset: first.offset + 1 };
     stage(await oldWrapper(magic, compressionCodec.gzip, [first, tombstone]));
   }
-  await finished((done) => log.submit(done));
+  await completed((done) => log.submit(done));
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [6], 'after'));
   await readAgain(group, owner, row);
   const request = { groups: [{ groupId: 'g', topics: null }] };

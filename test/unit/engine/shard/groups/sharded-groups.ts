@@ -1,11 +1,10 @@
 /** Clients' calls to groups that are kept on several shards. */
 import assert from 'node:assert/strict';
 import { apiRow } from '#engine/protocol/api-table.ts';
-import { encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import { Reader } from '#engine/protocol/reader.ts';
-import { Writer } from '#engine/protocol/writer.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
+import { requestFrame } from '../../../../support/worlds/request-frames.ts';
 import type { FakeClient, ShardGroup } from '../../../../support/worlds/shard-group.ts';
 
 export const partitions = 8;
@@ -14,14 +13,8 @@ export const topic = { name: 't', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 3000
 export const shards = 3;
 
 export async function frame(key: number, version: number, message: object, clientId = 'test'): Promise<Uint8Array> {
-  const row = apiRow(key)!;
-  const writer = new Writer();
-  writer.int32(0);
-  const header = { requestApiKey: key, requestApiVersion: version, correlationId: 1, clientId };
-  encodeRequestHeader(writer, header, row.requestHeaderVersion(version));
-  (await row.loadRequest()).encode(writer, message, version);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
+  const codec = await apiRow(key)!.loadRequest();
+  return requestFrame(key, version, (writer) => codec.encode(writer, message, version), { clientId });
 }
 
 export async function answerOf<T>(client: FakeClient, key: number, version: number): Promise<T | undefined> {

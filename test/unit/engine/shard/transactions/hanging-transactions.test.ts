@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { transactionLimits } from '#engine/base/limits.ts';
+import { completed } from '#engine/base/promised.ts';
 import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
-import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
-import { encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import type { TransactionState } from '#engine/protocol/transaction-calls.ts';
-import { Writer } from '#engine/protocol/writer.ts';
 import { encodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
 import { newTransaction } from '#engine/transactions/transitions.ts';
 import { checksum } from '#native/checksum.ts';
-import { appendTo, finished, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
+import { fetchFrame } from '../../../../support/worlds/request-frames.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
@@ -28,7 +27,7 @@ async function leaveOpen(disk: SimulatedDisk, partition: number): Promise<void> 
   const log = await openTestLog(disk, logFixture(), { topic: orders.name, partition, topicId: orders.id });
   const producer = { producerId: BigInt(partition), producerEpoch: 3, isTransactional: true, baseSequence: 0 };
   await appendTo(log, producer);
-  await finished((done) => log.close(done));
+  await completed((done) => log.close(done));
 }
 
 /** The transactions that the coordinator has recorded for each producer. */
@@ -46,19 +45,14 @@ async function record(disk: SimulatedDisk, states: ReadonlyMap<number, Transacti
     const batch = new BatchBuilder({ baseOffset: log.nextOffset }).append(0, key, value).build(checksum);
     log.stage(batch, 0, batch.length);
   }
-  await finished((done) => log.submit(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.submit(done));
+  await completed((done) => log.close(done));
 }
 
 function fetchOf(partition: number): Uint8Array {
-  const writer = new Writer();
-  writer.int32(0);
-  encodeRequestHeader(writer, { requestApiKey: 1, requestApiVersion: 12, correlationId: 1, clientId: 't' }, 2);
   const partitions = [{ partition, fetchOffset: 0n, partitionMaxBytes: 1000 }];
   const topics = [{ topic: orders.name, partitions }];
-  encodeFetchRequest(writer, { maxWaitMs: 0, minBytes: 1, maxBytes: 1000, isolationLevel: 1, topics }, 12);
-  writer.patchInt32(0, writer.sizeBytes - 4);
-  return writer.toBytes().slice();
+  return fetchFrame({ maxWaitMs: 0, minBytes: 1, maxBytes: 1000, isolationLevel: 1, topics }, 12);
 }
 
 /** Shards that have checked every partition, and their open transactions. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
 import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 import type { BrokerCalls } from '#engine/shard/broker-calls.ts';
 import { MarkerWriter } from '#engine/shard/transactions/marker-writer.ts';
@@ -8,7 +9,7 @@ import { newTransaction } from '#engine/transactions/transitions.ts';
 import { checksum } from '#native/checksum.ts';
 import { BatchBuilder } from '../../../../../engine/protocol/records/batch-builder.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
-import { finished, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { partitionState } from '../../../../support/worlds/partition-state.ts';
 import { FakeClient, ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
@@ -30,8 +31,8 @@ async function recordCommit(disk: SimulatedDisk): Promise<void> {
   const { key, value } = encodeTransactionRecord({ transactionalId: 'id', value: transaction }, true);
   const batch = new BatchBuilder({ baseOffset: log.nextOffset }).append(0, key, value).build(checksum);
   log.stage(batch, 0, batch.length);
-  await finished((done) => log.submit(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.submit(done));
+  await completed((done) => log.close(done));
 }
 
 test('markers that a silent broker has not answered go to the new leader at once', async () => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '../../../../../engine/base/promised.ts';
 import { checkPartitionFiles, type PartitionFiles } from '../../../../support/nodes/check-partition-files.ts';
-import { appendTo, finished, logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 const config = { segmentBytes: 700, indexIntervalBytes: 100 };
@@ -20,9 +21,9 @@ async function closedLog(): Promise<Map<string, Uint8Array>> {
   await appendTo(log, { ...transaction, baseSequence: 0 });
   const bytes = testMarker('abort', 3, { ...transaction, baseOffset: log.nextOffset });
   log.stage(bytes, 0, bytes.length);
-  await finished((done) => log.submit(done));
-  await finished((done) => log.flush(done));
-  await finished((done) => log.close(done));
+  await completed((done) => log.submit(done));
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
   const files = Object.entries(disk.contents());
   return new Map(files.map(([path, content]) => [path.slice('topic-0/'.length), content]));
 }

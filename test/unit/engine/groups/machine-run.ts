@@ -1,0 +1,59 @@
+import type { Moment } from '#engine/base/topic-machine.ts';
+import type { GroupRecord } from '#engine/groups/group-records.ts';
+import { GroupMachine } from '#engine/groups/machine.ts';
+import type { GroupMachineOptions } from '#engine/groups/types.ts';
+import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+
+/** A machine of groups with its clock, its log and its topics. */
+export abstract class MachineRun {
+  readonly log: GroupRecord[] = [];
+  readonly topics = new MadeTopics();
+  readonly logger = new MemoryLogger();
+  abstract machine: GroupMachine;
+  nowMs = 0;
+  /** What the clock on the wall shows at the start. */
+  wallStartMs = 1_000_000;
+  protected ids = 0;
+
+  /** Takes the machine's effects. */
+  protected abstract settle(): void;
+
+  get now(): Moment {
+    return { monotonicMs: this.nowMs, wallMs: this.wallStartMs + this.nowMs };
+  }
+
+  /** Lets time pass, from one deadline to the next. */
+  advance(ms: number): void {
+    const end = this.nowMs + ms;
+    while (this.machine.nextDeadlineMs <= end) {
+      this.nowMs = Math.max(this.nowMs, this.machine.nextDeadlineMs);
+      this.machine.advance(this.now);
+      this.settle();
+    }
+    this.nowMs = end;
+  }
+
+  /** A new machine that has read the log. Only the first `committed` records are known to be committed. */
+  protected load(
+    options: Pick<GroupMachineOptions, 'config'> & Partial<GroupMachineOptions>,
+    committed = this.log.length,
+  ): GroupMachine {
+    const machine = new GroupMachine({
+      logger: this.logger,
+      newUuid: () => String(++this.ids),
+      newMemberId: () => String(++this.ids),
+      topics: this.topics,
+      consumerConfig: () => consumerConfig,
+      settings: () => defaultSettings,
+      count: () => {},
+      ...options,
+    });
+    for (const [offset, record] of this.log.entries()) {
+      if (offset === committed) machine.beginTail();
+      machine.replay(record, offset, null);
+    }
+    machine.loaded(this.now);
+    return machine;
+  }
+}

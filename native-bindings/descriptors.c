@@ -5,16 +5,21 @@
  * descriptor while another thread continues (engine/io/net/hand-over.ts). If the first thread ends before that, the
  * connection is closed.
  *
- * The other tells whether a part of a file is in the page cache, so that reading it does not wait for a disk
+ * Another tells whether a part of a file is in the page cache, so that reading it does not wait for a disk
  * (engine/io/disk/real-disk.ts).
+ *
+ * Two tell whether the machine at the other end of a connection still answers (engine/io/net/host-line.ts).
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <node_api.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -139,6 +144,38 @@ static napi_value call_is_cached(napi_env env, napi_callback_info info) {
   return napi_get_boolean(env, is_cached, &value) == napi_ok ? value : NULL;
 }
 
+static int set_option(int fd, int level, int name, int value) {
+  return setsockopt(fd, level, name, &value, sizeof value) == 0;
+}
+
+/* The most that Linux allows. The connection ends after so many probes in a row without an answer. */
+#define MOST_PROBES 127
+
+/*
+ * keepProbing(fd): the kernel sends a keep-alive probe after each second without an acknowledgement. Setting the idle
+ * time restarts its timer, so a probe leaves at once if that second is over. False: the kernel refuses.
+ */
+static napi_value call_keep_probing(napi_env env, napi_callback_info info) {
+  napi_value value;
+  int64_t given;
+  if (!read_numbers(env, info, 1, &given, "keepProbing takes a descriptor")) return NULL;
+  int fd = (int)given;
+  int is_set = set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1) && set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, MOST_PROBES) &&
+               set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, 1) && set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, 1);
+  return napi_get_boolean(env, is_set, &value) == napi_ok ? value : NULL;
+}
+
+/* msSinceAcknowledgement(fd): -1 if the kernel does not tell */
+static napi_value call_ms_since_acknowledgement(napi_env env, napi_callback_info info) {
+  napi_value value;
+  int64_t fd;
+  if (!read_numbers(env, info, 1, &fd, "msSinceAcknowledgement takes a descriptor")) return NULL;
+  struct tcp_info state = {0};
+  socklen_t length = sizeof state;
+  int is_told = getsockopt((int)fd, IPPROTO_TCP, TCP_INFO, &state, &length) == 0;
+  return napi_create_int64(env, is_told ? (int64_t)state.tcpi_last_ack_recv : -1, &value) == napi_ok ? value : NULL;
+}
+
 static int export_function(napi_env env, napi_value exports, const char *name, napi_callback call) {
   napi_value function;
   return napi_create_function(env, name, NAPI_AUTO_LENGTH, call, NULL, &function) == napi_ok &&
@@ -150,6 +187,8 @@ NAPI_MODULE_INIT() {
                  export_function(env, exports, "offer", call_offer) && export_function(env, exports, "take", call_take) &&
                  export_function(env, exports, "duplicate", call_duplicate) &&
                  export_function(env, exports, "close", call_close) &&
-                 export_function(env, exports, "isCached", call_is_cached);
+                 export_function(env, exports, "isCached", call_is_cached) &&
+                 export_function(env, exports, "keepProbing", call_keep_probing) &&
+                 export_function(env, exports, "msSinceAcknowledgement", call_ms_since_acknowledgement);
   return is_whole ? exports : NULL;
 }

@@ -6,6 +6,8 @@ interface NativeDescriptors {
   duplicate(fd: number): number;
   close(fd: number): void;
   isCached(fd: number, positionBytes: number, lengthBytes: number): boolean;
+  keepProbing(fd: number): boolean;
+  msSinceAcknowledgement(fd: number): number;
 }
 
 const native = loadPrebuilt<NativeDescriptors>('descriptors');
@@ -47,4 +49,21 @@ export function closeDuplicate(fd: number): void {
  */
 export function isCached(fd: number, positionBytes: number, lengthBytes: number): boolean {
   return native?.isCached(fd, positionBytes, lengthBytes) ?? false;
+}
+
+/** JavaScript cannot see what the kernel of a peer acknowledges. */
+export const canProbeConnections = native !== null;
+
+/**
+ * Has the kernel send a TCP keep-alive probe after each second without an acknowledgement, and one at once if that
+ * second is over. False if that cannot be done.
+ */
+export function keepProbing(fd: number): boolean {
+  return native?.keepProbing(fd) ?? false;
+}
+
+/** How long ago the peer's kernel last acknowledged something on a TCP connection; null if that is not known. */
+export function msSinceAcknowledgement(fd: number): number | null {
+  const ms = native?.msSinceAcknowledgement(fd) ?? -1;
+  return ms < 0 ? null : ms;
 }

@@ -1,6 +1,7 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
+import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { isActive } from './placement.ts';
 
 /** What a broker's heartbeat said, and what was decided on it. */
@@ -14,6 +15,8 @@ export interface BrokerContact {
    * session's end.
    */
   readonly is: 'here' | 'leaving' | 'gone';
+  /** The brokers whose hosts do not answer this one; absent if there are none. */
+  readonly silentHosts?: readonly SilentHost[];
 }
 
 /** What decisions ask about brokers' sessions. */

@@ -5,7 +5,7 @@ import type { Digests } from '../base/digests.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
-import type { BrokerState, ImageChanges } from '../metadata/image/states.ts';
+import type { ImageChanges } from '../metadata/image/states.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
 import { apiKey } from '../protocol/api-table.ts';
 import { encodeAnswer, isTooLong } from '../protocol/encode-answer.ts';
@@ -29,15 +29,13 @@ import type { ControllerSettings, Decision, DecisionContext } from './decision.t
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
 import { LeaderUpkeep } from './leader-upkeep.ts';
 import { controllerLimits } from './limits.ts';
+import { type BrokerProbes, LostBrokers } from './lost-brokers.ts';
 import { appendRefusal, type ControllerLog, refusalCodes } from './metadata-log.ts';
 import { PartitionChanger } from './partition-changer.ts';
 import { PeriodicTask } from './periodic-task.ts';
-import { Predecessors } from './predecessors.ts';
-import { cannotTell, type IsListening, ReachableBrokers } from './reachable-brokers.ts';
-import { Suspects } from './suspects.ts';
 import { WaitingRequests } from './waiting-requests.ts';
 
-export interface ControllerOptions extends Omit<AdmissionOptions, 'image'> {
+export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, BrokerProbes {
   readonly log: ControllerLog;
   /** The controller alone feeds the image. */
   readonly image: MetadataImage;
@@ -59,8 +57,6 @@ export interface ControllerOptions extends Omit<AdmissionOptions, 'image'> {
   readonly maxIdleIntervalMs: number;
   /** Is told about the work, to count and time it. */
   readonly observer?: ControllerObserver;
-  /** Without it, a broker that died is noticed only when its session ends. */
-  readonly isListening?: IsListening;
   /** The committed image changed. Its publisher calls `published` with the offset when every shard has applied it. */
   committed(changes: ImageChanges): void;
 }
@@ -91,10 +87,7 @@ export class Controller {
   readonly #awaitingCommit: WaitingRequests;
   readonly #awaitingShards: WaitingRequests;
   readonly #sessions: BrokerSessions;
-  /** Null if other brokers cannot be checked. */
-  readonly #reachable: ReachableBrokers | null;
-  readonly #suspects: Suspects;
-  readonly #predecessors: Predecessors;
+  readonly #lost: LostBrokers;
   readonly #fencing: BrokerFencing;
   readonly #admission: Admission;
   readonly #tasks: readonly PeriodicTask[];
@@ -113,12 +106,14 @@ export class Controller {
     this.#awaitingShards = new WaitingRequests(options.clock);
     this.#sessions = new BrokerSessions(options.sessionTimeoutMs);
     this.#admission = new Admission(options);
-    const { clock, logger, isListening, settings, sessionTimeoutMs } = options;
-    this.#reachable =
-      isListening === undefined ? null : new ReachableBrokers({ nodeId: settings.nodeId, clock, logger, isListening });
-    const about = { clock, isSilent: this.#isSilent.bind(this), gone: this.#gone.bind(this) };
-    this.#suspects = new Suspects({ ...about, isListening: this.#reachable?.isListening ?? cannotTell });
-    this.#predecessors = new Predecessors({ ...about, sessionTimeoutMs, isListening: isListening ?? cannotTell });
+    const { clock, logger, settings } = options;
+    this.#lost = new LostBrokers({
+      ...options,
+      nodeId: settings.nodeId,
+      sessions: this.#sessions,
+      isActive: () => this.isActive,
+      fence: (broker, why) => this.#fencing.fence(broker, why),
+    });
     this.#fencing = new BrokerFencing({
       image: options.image,
       log: options.log,
@@ -182,9 +177,12 @@ export class Controller {
 
   /** The connection by which a broker sent its last message is gone: the broker may have died. */
   connectionLost(connection: object): void {
-    const id = this.#sessions.brokerOf(connection);
-    const broker = id === null || !this.isActive ? undefined : this.#options.image.written.broker(id);
-    if (broker?.fenced === false) this.#suspects.suspect(broker);
+    this.#lost.connectionLost(connection);
+  }
+
+  /** Other hosts than before do not answer this node. */
+  hostsChanged(): void {
+    this.#lost.hostsChanged();
   }
 
   // The following methods are those of a listener of the metadata log.
@@ -228,17 +226,14 @@ export class Controller {
     );
     for (const task of this.#tasks) task.start(nowMs);
     this.#elections.startNow(nowMs);
-    // The last leader may have died as a broker too, and has no connection here whose loss would show that.
-    for (const [id, broker] of image.written.brokers()) {
-      if (!broker.fenced && id !== this.#options.settings.nodeId) this.#suspects.suspect(broker);
-    }
+    this.#lost.activated();
     this.#scheduleTick();
   }
 
   resigned(_epoch: LeaderEpoch): void {
     this.#epoch = -1;
     this.#fencing.clear();
-    this.#suspects.close();
+    this.#lost.resigned();
     this.#tick?.cancel();
     this.#tick = null;
     this.#options.observer?.resigned();
@@ -256,8 +251,7 @@ export class Controller {
   }
 
   close(): void {
-    this.#reachable?.close();
-    this.#suspects.close();
+    this.#lost.close();
     this.#tick?.cancel();
     this.#tick = null;
     this.#awaitingCommit.resigned();
@@ -268,7 +262,7 @@ export class Controller {
     this.#admission.imageMoved(changes);
     this.#options.committed(changes);
     this.#awaitingCommit.reached(changes.imageOffset);
-    if (changes.brokersChanged) this.#reachable?.update(this.#options.image.committed.brokers);
+    if (changes.brokersChanged) this.#lost.brokersChanged();
   }
 
   #run(call: ApiCall, version: number, body: Uint8Array, from: RequestContext, respond: RespondWithBody): void {
@@ -351,7 +345,7 @@ export class Controller {
         return;
       }
       this.#appendDecision(decision, from.connection);
-      if (decision.duplicateOf !== undefined) this.#predecessors.claimed(decision.duplicateOf);
+      if (decision.duplicateOf !== undefined) this.#lost.claimed(decision.duplicateOf);
       if (decision.needsElections === true) {
         this.#elections.startNow(this.#options.clock.monotonicMs());
         this.#tick?.cancel();
@@ -416,7 +410,9 @@ export class Controller {
     const step = atomic ? records.length : controllerLimits.recordsPerBatch;
     for (let i = 0; i < records.length; i += step) this.#append(records.slice(i, i + step), i > 0);
     const { log, clock } = this.#options;
-    if (contact !== undefined) this.#sessions.heard(contact, log.endOffset() - 1, clock.monotonicMs(), connection);
+    if (contact === undefined) return;
+    this.#sessions.heard(contact, log.endOffset() - 1, clock.monotonicMs(), connection);
+    this.#lost.heard(contact);
   }
 
   #expireTokens(): boolean {
@@ -480,16 +476,6 @@ export class Controller {
     } catch (error) {
       this.#notWritten(error);
     }
-  }
-
-  #isSilent({ id, epoch }: BrokerState, sinceMs: number): boolean {
-    const broker = this.isActive ? this.#options.image.written.broker(id) : undefined;
-    return broker?.fenced === false && broker.epoch === epoch && this.#sessions.isSilentSince(broker, sinceMs);
-  }
-
-  /** The broker's process is gone: its successor may register at once. */
-  #gone(broker: BrokerState): void {
-    this.#fencing.fence(broker, 'its port refuses connections');
   }
 
   #notWritten(error: unknown): void {

@@ -2,6 +2,12 @@ import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 
+interface FetchingReplica {
+  readonly id: NodeId;
+  /** Wall clock; -1 for never. */
+  readonly lastFetchTimestampMs: number;
+}
+
 /** The part of the metadata log that the controller writes to. */
 export interface ControllerLog {
   /** Finalized level of the feature kraft.version. */
@@ -10,6 +16,8 @@ export interface ControllerLog {
   kraftUpgradeRefusal?(level: number): string | null;
   /** Sets kraft.version to the level (KIP-853). Throws like `append`. */
   upgradeKraftVersion?(epoch: LeaderEpoch, level: number): void;
+  /** Null unless this node leads. */
+  describeQuorum?(): Record<'voters' | 'observers', readonly FetchingReplica[]> | null;
   isLeader(): boolean;
   leaderId(): NodeId;
   endOffset(): Offset;

@@ -208,6 +208,11 @@ export class BrokerSide {
     return claimNewDirectories(directories, storage, known, node);
   }
 
+  /** Other hosts than before do not answer. */
+  hostsChanged(): void {
+    this.registration.hostsChanged();
+  }
+
   /** Asks the controller to move the leaderships to other brokers. */
   leave(): Promise<void> {
     this.isLeaving = true;
@@ -327,6 +332,7 @@ export class BrokerSide {
       imageOffset: () => this.publishedOffset,
       offlineLogDirs: () => idsOf(directories.filter(({ disk }) => !disk.isOnline())),
       cordonedLogDirs: () => idsOf(cordoned(metadata.image.committed)),
+      silentHosts: () => metadata.silentHosts(),
       mayHeartbeat: () => !failures.watch.isStuck,
       registered: () => this.noteCaughtUp(),
       unfenced: () => this.milestones.note('unfenced'),

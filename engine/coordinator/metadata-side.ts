@@ -6,12 +6,14 @@ import { authentication } from '../broker/authentication.ts';
 import { rulesOfDefinitions } from '../controller/config-definitions.ts';
 import { Controller } from '../controller/controller.ts';
 import type { ControllerObserver } from '../controller/controller-observer.ts';
+import { HostWatch } from '../controller/host-watch.ts';
 import type { IsListening } from '../controller/reachable-brokers.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { sharedMs, systemClock } from '../io/clock.ts';
 import { digests } from '../io/digests.ts';
 import { jsonLogs } from '../io/json-log.ts';
 import { tokenChecker } from '../io/jwt.ts';
+import { openLine } from '../io/net/host-line.ts';
 import { isListening } from '../io/net/is-listening.ts';
 import { handshakeFailed, ThreadTls } from '../io/net/thread-tls.ts';
 import { SystemRandom } from '../io/random.ts';
@@ -20,6 +22,7 @@ import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import type { Metrics } from '../metrics/metrics.ts';
+import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { type LoadedStorage, readBootstrapRecords } from '../quorum/kraft-storage.ts';
 import { loadMetadataRecordCodec } from '../quorum/metadata-record-codec.ts';
 import type { VoterChangeServices } from '../quorum/network/voter-changes.ts';
@@ -54,6 +57,8 @@ export interface MetadataSideOptions {
   readonly clientLog: Logger;
   /** The committed image changed; `published` must be called when all parts of this node have applied it. */
   committed(changes: ImageChanges): void;
+  /** Other hosts than before do not answer. */
+  hostsChanged(): void;
 }
 
 function askBroker(config: BrokerConfig): IsListening {
@@ -90,6 +95,7 @@ export class MetadataSide {
   private sockets: ControllerSockets | undefined;
   private watch: QuorumWatch | undefined;
   private voteWatch: VoteWatch | undefined;
+  private hosts: HostWatch | undefined;
 
   constructor(options: MetadataSideOptions) {
     this.options = options;
@@ -158,6 +164,7 @@ export class MetadataSide {
     this.quorum = await openQuorum(config, metadata, this.storage, codec, environment, this.tls, failed);
     const difference = new ClockDifference(systemClock, logger);
     const unused = new UnusedRules(config, logger);
+    this.hosts = this.watchHosts();
     this.controller = new Controller({
       log: this.raft,
       image: this.image,
@@ -177,7 +184,9 @@ export class MetadataSide {
       observer: this.options.observer,
       // Only a node that can lead must know which brokers it can reach.
       ...(config.isController ? { isListening: askBroker(config) } : {}),
+      hosts: this.hosts,
       committed: (changes) => {
+        if (changes.brokersChanged) this.hosts?.update(this.image.committed.brokers);
         unused.imageChanged(changes);
         if (!this.controller.isActive) difference.committed(this.image.committed.timestampMs);
         this.options.committed(changes);
@@ -185,6 +194,30 @@ export class MetadataSide {
     });
     this.raft.register(this.controller);
     this.toController = connectToController(this.options.node, this, this.options.clientLog);
+  }
+
+  private watchHosts(): HostWatch | undefined {
+    const { config, logger } = this.options.node;
+    const silenceMs = config.values.number('millrace.host.silence.ms');
+    if (silenceMs === 0 || openLine === null) return undefined;
+    return new HostWatch({
+      nodeId: config.nodeId,
+      clock: systemClock,
+      logger,
+      openLine,
+      silenceMs,
+      endpointOf: ({ endpoints }) => interBrokerEndpoint(config, endpoints),
+      changed: (ids) => {
+        this.raft.silentHosts(ids, silenceMs);
+        this.controller.hostsChanged();
+        this.options.hostsChanged();
+      },
+    });
+  }
+
+  /** The brokers whose hosts do not answer this node, if the active controller understands such reports. */
+  silentHosts(): readonly SilentHost[] {
+    return this.hosts?.toldTo(this.image.committed.controllers.get(this.raft.leaderId())) ?? [];
   }
 
   /** Takes part in the quorum from now on. */
@@ -275,6 +308,7 @@ export class MetadataSide {
   async close(): Promise<void> {
     this.watch?.close();
     this.voteWatch?.close();
+    this.hosts?.close();
     this.toController.close();
     await this.raft.handOver(handOverMs);
     this.sockets?.close();

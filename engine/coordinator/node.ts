@@ -75,6 +75,7 @@ export class Node {
       observer: this.observer.ofController,
       clientLog,
       committed: (changes) => this.committed(changes),
+      hostsChanged: () => this.broker?.hostsChanged(),
     });
   }
 

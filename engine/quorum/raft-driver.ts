@@ -289,13 +289,8 @@ export class RaftDriver implements MetadataLog {
     const nowMs = clock.monotonicMs();
     const view = this.#raft.describe(nowMs);
     if (view === null) return null;
-    return describedQuorum(
-      view,
-      this.#raft.voters,
-      { nodeId: this.nodeId, endOffset: this.endOffset() },
-      nowMs,
-      clock.wallMs(),
-    );
+    const local = { nodeId: this.nodeId, endOffset: this.endOffset() };
+    return describedQuorum(view, this.#raft.voters, local, nowMs, clock.wallMs());
   }
 
   // Events from the network
@@ -320,6 +315,11 @@ export class RaftDriver implements MetadataLog {
 
   unanswered(correlation: number): void {
     this.#post({ type: 'unanswered', correlation });
+  }
+
+  /** The hosts of these nodes, and of no others, have not answered for `silenceMs`. */
+  silentHosts(ids: readonly NodeId[], silenceMs: number): void {
+    this.#post({ type: 'silent-hosts', ids, silenceMs });
   }
 
   /**

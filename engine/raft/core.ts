@@ -73,6 +73,8 @@ export class RaftCore {
   /** A leader's snapshot is being installed. Until that is done, this node knows neither its log nor its voters. */
   isInstalling = false;
   readonly peers = new Map<NodeId, PeerExchange>();
+  /** Nodes whose hosts do not answer. This only changes whom this node asks, and when. */
+  silentHosts: ReadonlySet<NodeId> = new Set();
   parked: ParkedFetch[] = [];
   /** Requests to change the voters, which are answered when the record at `offset` is committed. */
   votersWaiting: { readonly id: number; readonly offset: Offset; readonly deadlineMs: number }[] = [];

@@ -132,13 +132,19 @@ function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number) {
   });
 }
 
-/** Every node that answers tells the leader. */
+/** Every node that answers tells the leader. A silent host is neither waited for nor asked, while there are others. */
 function fetchFromAnyone(core: RaftCore) {
-  for (const peer of core.peers.values()) if (peer.request !== null && !core.due(peer.deadlineMs)) return;
-  const { bootstrapServers } = core.options;
-  if (bootstrapServers > 0) return fetchFrom(core, -2 - core.random.below(bootstrapServers), 0);
+  const { silentHosts } = core;
   const voters = others(core);
-  if (voters.length > 0) fetchFrom(core, voters[core.random.below(voters.length)].id, 0);
+  const answering = voters.filter(({ id }) => !silentHosts.has(id));
+  const isChoosy = answering.length > 0 && answering.length < voters.length;
+  for (const [id, peer] of core.peers) {
+    if (peer.request !== null && !(isChoosy && silentHosts.has(id)) && !core.due(peer.deadlineMs)) return;
+  }
+  const { bootstrapServers } = core.options;
+  if (bootstrapServers > 0 && !isChoosy) return fetchFrom(core, -2 - core.random.below(bootstrapServers), 0);
+  const asked = isChoosy ? answering : voters;
+  if (asked.length > 0) fetchFrom(core, asked[core.random.below(asked.length)].id, 0);
 }
 
 function pollResigned(core: RaftCore, role: RoleOf<'resigned'>) {

@@ -5,7 +5,7 @@ import { RaftCore } from './core.ts';
 import type { ReplicaProgress } from './leadership.ts';
 import { poll } from './poll.ts';
 import { answerParked, commitAsLeader, handleRequest } from './requests.ts';
-import { handleResponse, handleSilence } from './responses.ts';
+import { handleResponse, handleSilence, handleSilentHosts } from './responses.ts';
 import type {
   ElectionState,
   KraftUpgradeRefusal,
@@ -90,6 +90,8 @@ export class Raft {
         );
       case 'unanswered':
         return this.#unanswered(event.correlation);
+      case 'silent-hosts':
+        return handleSilentHosts(core, event.ids, event.silenceMs);
       case 'appended':
         assert(core.role.name === 'leader' && event.endOffset >= core.end.offset, 'only the leader appends');
         core.end = { offset: event.endOffset, epoch: core.epoch };

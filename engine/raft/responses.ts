@@ -1,3 +1,4 @@
+import type { NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
 import { acceptLeader } from './requests.ts';
 import type {
@@ -41,20 +42,35 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
  * touch with the leader say no (KIP-996), so a broken connection deposes no leader.
  */
 export function handleSilence(core: RaftCore, from: number, request: RaftRequest): void {
-  const { retryBackoffMs, electionTimeoutMs } = core.options;
+  const { retryBackoffMs } = core.options;
   core.peer(from).notBeforeMs = core.nowMs + retryBackoffMs;
   const { role } = core;
   const isFetch = request.kind === 'fetch' || request.kind === 'fetch-snapshot';
   if (role.name === 'follower' && from === role.leaderId && isFetch) {
     role.hasFetched = false;
-    // At random times, because voters that lost the same leader would otherwise compete with each other.
-    const spreadMs = core.random.below(Math.max(1, Math.floor(electionTimeoutMs / 10)));
-    role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, core.nowMs + 2 * retryBackoffMs + spreadMs);
+    role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, core.nowMs + 2 * retryBackoffMs + spreadMs(core));
   }
   if (role.name === 'candidate' && request.kind === 'vote' && request.epoch === core.epoch) {
     role.ballot.silent(from);
     backOffIfHopeless(core, role);
   }
+}
+
+/**
+ * If the leader's host is silent, a follower waits `silenceMs` from the leader's last answer, not the whole fetch
+ * time-out. Another answer restores that time-out.
+ */
+export function handleSilentHosts(core: RaftCore, ids: readonly NodeId[], silenceMs: number): void {
+  const { role, silentHosts: before } = core;
+  core.silentHosts = new Set(ids);
+  if (role.name !== 'follower' || before.has(role.leaderId) || !core.silentHosts.has(role.leaderId)) return;
+  const soonerMs = Math.max(core.nowMs, role.fetchDeadlineMs - core.options.fetchTimeoutMs + silenceMs);
+  role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, soonerMs + spreadMs(core));
+}
+
+/** Voters that lost the same leader stand at random times, because they would otherwise compete with each other. */
+function spreadMs(core: RaftCore): number {
+  return core.random.below(Math.max(1, Math.floor(core.options.electionTimeoutMs / 10)));
 }
 
 /**

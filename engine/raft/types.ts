@@ -238,6 +238,8 @@ export type RaftEvent =
   | { readonly type: 'response'; readonly correlation: number; readonly response: RaftResponse }
   /** The request will not be answered: the connection dropped, or was refused. */
   | { readonly type: 'unanswered'; readonly correlation: number }
+  /** The hosts of these nodes, and of no others, have not answered for `silenceMs`. */
+  | { readonly type: 'silent-hosts'; readonly ids: readonly NodeId[]; readonly silenceMs: number }
   /** This node, as leader, has written records in the current epoch; they end at `endOffset`. */
   | { readonly type: 'appended'; readonly endOffset: Offset }
   /** Records below `offset` are durable. */

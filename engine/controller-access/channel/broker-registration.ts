@@ -8,6 +8,7 @@ import { errorCode, errorName } from '../../protocol/errors.ts';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
 import type { BrokerRegistrationResponse } from '../../protocol/generated/broker-registration-response.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
+import { type SilentHost, silentHostsField } from '../../protocol/silent-hosts.ts';
 import { controllerRegistrationRequest } from './controller-registration.ts';
 import type { Ask } from './to-controller.ts';
 
@@ -41,6 +42,8 @@ export interface BrokerRegistrationOptions {
   /** Directories that went offline, and those that take no new replicas. */
   offlineLogDirs(): readonly DirectoryId[];
   cordonedLogDirs(): readonly DirectoryId[];
+  /** The brokers whose hosts do not answer, as far as the active controller may be told. Absent: none are watched. */
+  silentHosts?(): readonly SilentHost[];
   /** False: send no heartbeat now, so that the controller fences this broker (a shard is stuck). */
   mayHeartbeat(): boolean;
   /** The controller has accepted this broker in a new epoch, which is the offset of its registration. */
@@ -58,6 +61,8 @@ const registrationRetryMs = 100;
  * it or to let it stop.
  */
 const eagerIntervalMs = 20;
+/** How long until the next heartbeat while a host does not answer: the controller believes only recent reports. */
+const witnessIntervalMs = 500;
 const longestLeaveMs = 300_000;
 
 /** The first versions whose heartbeats name the directories that take no new replicas, and those that are offline. */
@@ -86,6 +91,7 @@ export class BrokerRegistration {
   #saidReady = false;
   #saidOffline = 0;
   #saidCordoned: readonly DirectoryId[] = [];
+  #saidSilent: readonly NodeId[] = [];
   /** The error of the last failed registration, so that retries do not log it again. */
   #saidRefusal = 0;
   /** The controller no longer knows the epoch. */
@@ -130,6 +136,11 @@ export class BrokerRegistration {
   /** A log directory went offline. The controller is told at once, so that other brokers lead its partitions. */
   directoryFailed(): void {
     this.#heartbeatNow();
+  }
+
+  /** Other hosts than before do not answer. The controller is told at once. */
+  hostsChanged(): void {
+    if (this.#hasNewSilence() && !this.#isStale) this.#heartbeatNow();
   }
 
   #heartbeatNow(): void {
@@ -276,6 +287,8 @@ export class BrokerRegistration {
     this.#saidReady = this.#isReady;
     this.#saidOffline = offlineLogDirs.length;
     this.#saidCordoned = cordonedLogDirs();
+    const silentHosts = this.#options.silentHosts?.() ?? [];
+    this.#saidSilent = silentHosts.map(({ id }) => id);
     return {
       brokerId: nodeId,
       brokerEpoch: BigInt(this.#epoch),
@@ -284,6 +297,7 @@ export class BrokerRegistration {
       wantShutDown: isLeaving,
       ...(version >= offlineSince ? { offlineLogDirs } : {}),
       ...(version >= cordonedSince ? { cordonedLogDirs: this.#saidCordoned } : {}),
+      ...(silentHosts.length > 0 ? { unknownTaggedFields: silentHostsField(silentHosts) } : {}),
     };
   }
 
@@ -316,12 +330,19 @@ export class BrokerRegistration {
     // Changes since the last heartbeat are sent at once.
     const isAwaited = response.isFenced === this.#isReady;
     if (this.#hasNews()) this.#heartbeatIn(0);
-    else this.#heartbeatIn(isAwaited ? Math.min(eagerIntervalMs, heartbeatIntervalMs) : heartbeatIntervalMs);
+    else if (isAwaited) this.#heartbeatIn(Math.min(eagerIntervalMs, heartbeatIntervalMs));
+    else if (this.#saidSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
+    else this.#heartbeatIn(heartbeatIntervalMs);
   }
 
   #hasNews(): boolean {
     const hasFailures = this.#options.offlineLogDirs().length > this.#saidOffline;
-    return this.#isReady !== this.#saidReady || hasFailures || this.#hasNewCordons();
+    return this.#isReady !== this.#saidReady || hasFailures || this.#hasNewCordons() || this.#hasNewSilence();
+  }
+
+  #hasNewSilence(): boolean {
+    const ids = this.#options.silentHosts?.().map(({ id }) => id) ?? [];
+    return !sameList(ids, this.#saidSilent);
   }
 
   #hasNewCordons(): boolean {

@@ -5,6 +5,7 @@ import type { ControllerState, Endpoint, SupportedRange } from '../../metadata/i
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
+import { silentHostsFeature } from '../../protocol/silent-hosts.ts';
 import type { Ask } from './to-controller.ts';
 
 export interface ControllerRegistrationOptions {
@@ -24,7 +25,8 @@ export function controllerRegistrationRequest({
   endpoints,
   features,
 }: Pick<ControllerRegistrationOptions, 'nodeId' | 'incarnationId' | 'endpoints' | 'features'>): object {
-  return { controllerId: nodeId, incarnationId, zkMigrationReady: false, listeners: endpoints, features };
+  const all = [...features, silentHostsFeature];
+  return { controllerId: nodeId, incarnationId, zkMigrationReady: false, listeners: endpoints, features: all };
 }
 
 /** How long until a failed registration is tried again. */

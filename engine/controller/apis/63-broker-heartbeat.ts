@@ -5,6 +5,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { BrokerHeartbeatRequest } from '../../protocol/generated/broker-heartbeat-request.js';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
+import { readSilentHosts } from '../../protocol/silent-hosts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker } from '../broker-lifecycle.ts';
 import type { BrokerContact } from '../broker-sessions.ts';
@@ -18,9 +19,10 @@ type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 /** BrokerHeartbeat (KIP-631): the broker says which state it wants, and the controller answers which state it has. */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
-  if (broker === undefined) {
-    const { STALE_BROKER_EPOCH } = errorCode;
-    return answer({ throttleTimeMs: 0, errorCode: STALE_BROKER_EPOCH, isCaughtUp: false, isFenced: true });
+  const silentHosts = readSilentHosts(request.unknownTaggedFields);
+  if (broker === undefined || silentHosts === null) {
+    const code = broker === undefined ? errorCode.STALE_BROKER_EPOCH : errorCode.INVALID_REQUEST;
+    return answer({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
   }
   const caughtUp = request.currentMetadataOffset >= BigInt(broker.epoch);
   const mode = nextMode(context, broker, request, caughtUp);
@@ -32,6 +34,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     epoch: broker.epoch,
     metadataOffset: Number(request.currentMetadataOffset),
     is: changer.isPart ? 'here' : contactOf[mode],
+    ...(silentHosts.length > 0 ? { silentHosts } : {}),
   };
   // If only a part was done, the broker keeps its state, and its next heartbeat causes the next part.
   const reached = changer.isPart ? modeOf(broker) : mode;

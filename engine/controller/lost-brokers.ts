@@ -1,0 +1,141 @@
+import type { NodeId } from '../base/brands.ts';
+import type { Clock, Timer } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import type { MetadataImage } from '../metadata/image/metadata-image.ts';
+import type { BrokerState } from '../metadata/image/states.ts';
+import type { BrokerContact, BrokerSessions } from './broker-sessions.ts';
+import type { SilentHosts } from './host-watch.ts';
+import type { ControllerLog } from './metadata-log.ts';
+import { Predecessors } from './predecessors.ts';
+import { cannotTell, type IsListening, ReachableBrokers } from './reachable-brokers.ts';
+import { Suspects } from './suspects.ts';
+import { Witnesses } from './witnesses.ts';
+
+/** The ways to find out that a broker is gone before its session ends. */
+export interface BrokerProbes {
+  /** Without it, a broker that died is noticed only when its session ends. */
+  readonly isListening?: IsListening;
+  /** Without it, the same holds for a host that vanished. */
+  readonly hosts?: SilentHosts | undefined;
+}
+
+export interface LostBrokersOptions extends BrokerProbes {
+  readonly nodeId: NodeId;
+  readonly image: MetadataImage;
+  readonly log: ControllerLog;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly sessions: BrokerSessions;
+  readonly sessionTimeoutMs: number;
+  isActive(): boolean;
+  fence(broker: BrokerState, why: string): void;
+}
+
+/** How often the controller decides again while a host does not answer it. */
+const weighEveryMs = 50;
+
+/** Fences brokers before their sessions end: those whose process died, and those whose host vanished. */
+export class LostBrokers {
+  private readonly options: LostBrokersOptions;
+  /** Null if other brokers cannot be checked. */
+  private readonly reachable: ReachableBrokers | null;
+  private readonly suspects: Suspects;
+  private readonly predecessors: Predecessors;
+  private readonly witnesses: Witnesses | null;
+  private timer: Timer | null = null;
+
+  constructor(options: LostBrokersOptions) {
+    this.options = options;
+    const { nodeId, clock, logger, isListening, hosts, sessionTimeoutMs } = options;
+    this.reachable = isListening === undefined ? null : new ReachableBrokers({ nodeId, clock, logger, isListening });
+    // The broker's successor may register at once.
+    const gone = (broker: BrokerState): void => options.fence(broker, 'its port refuses connections');
+    const about = { clock, isSilent: this.isSilent.bind(this), gone };
+    this.suspects = new Suspects({ ...about, isListening: this.reachable?.isListening ?? cannotTell });
+    this.predecessors = new Predecessors({ ...about, sessionTimeoutMs, isListening: isListening ?? cannotTell });
+    this.witnesses = hosts === undefined ? null : new Witnesses(nodeId, hosts.silenceMs);
+  }
+
+  /** The last leader may have died as a broker too, and has no connection here whose loss would show that. */
+  activated(): void {
+    const { image, nodeId } = this.options;
+    for (const [id, broker] of image.written.brokers()) {
+      if (!broker.fenced && id !== nodeId) this.suspects.suspect(broker);
+    }
+    this.weighIn(0);
+  }
+
+  resigned(): void {
+    this.suspects.close();
+    this.timer?.cancel();
+  }
+
+  close(): void {
+    this.resigned();
+    this.reachable?.close();
+  }
+
+  brokersChanged(): void {
+    const { image } = this.options;
+    this.reachable?.update(image.committed.brokers);
+    this.witnesses?.keepOnly((id) => image.written.broker(id) !== undefined);
+  }
+
+  connectionLost(connection: object): void {
+    const { sessions, image, isActive } = this.options;
+    const id = sessions.brokerOf(connection);
+    const broker = id === null || !isActive() ? undefined : image.written.broker(id);
+    if (broker?.fenced === false) this.suspects.suspect(broker);
+  }
+
+  /** A new process wants the id of this broker. */
+  claimed(broker: BrokerState): void {
+    this.predecessors.claimed(broker);
+  }
+
+  heard({ brokerId, epoch, silentHosts = [] }: BrokerContact): void {
+    this.witnesses?.heard(brokerId, epoch, silentHosts, this.options.clock.monotonicMs());
+    if (silentHosts.length > 0) this.weighIn(0);
+  }
+
+  /** Other hosts than before do not answer this node. */
+  hostsChanged(): void {
+    this.weighIn(0);
+  }
+
+  private weighIn(delayMs: number): void {
+    const { witnesses } = this;
+    const { clock, hosts, isActive } = this.options;
+    if (witnesses === null || hosts === undefined || !isActive()) return;
+    this.timer?.cancel();
+    this.timer = clock.schedule(delayMs, () => this.weigh(witnesses, hosts));
+  }
+
+  private weigh(witnesses: Witnesses, hosts: SilentHosts): void {
+    const { clock, image, fence, isActive } = this.options;
+    const silent = hosts.silent();
+    if (silent.length === 0) return;
+    const nowMs = clock.monotonicMs();
+    const brokers = Array.from(image.written.brokers(), ([, broker]) => broker);
+    for (const broker of witnesses.vanished({ nowMs, brokers, silent, msSinceFetch: (id) => this.msSinceFetch(id) })) {
+      if (!isActive()) return;
+      witnesses.noteFenced(broker, nowMs);
+      fence(broker, 'its host does not answer this controller and most brokers');
+    }
+    this.weighIn(weighEveryMs);
+  }
+
+  private msSinceFetch(id: NodeId): number {
+    const { log, clock } = this.options;
+    const { voters = [], observers = [] } = log.describeQuorum?.() ?? {};
+    const own = [...voters, ...observers].filter((replica) => replica.id === id);
+    const lastMs = Math.max(-1, ...own.map((replica) => replica.lastFetchTimestampMs));
+    return lastMs < 0 ? Number.POSITIVE_INFINITY : clock.wallMs() - lastMs;
+  }
+
+  private isSilent({ id, epoch }: BrokerState, sinceMs: number): boolean {
+    const { image, sessions, isActive } = this.options;
+    const broker = isActive() ? image.written.broker(id) : undefined;
+    return broker?.fenced === false && broker.epoch === epoch && sessions.isSilentSince(broker, sinceMs);
+  }
+}

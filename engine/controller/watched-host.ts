@@ -1,0 +1,124 @@
+import type { Clock, Timer } from '../base/clock.ts';
+import { type HostLine, type OpenLine, probeIntervalMs } from '../base/host-line.ts';
+import { handshakeLimits } from '../base/io-limits.ts';
+import type { Endpoint } from '../metadata/image/states.ts';
+
+/** `unknown`: there is no line, or no probe was ever acknowledged. A proxy or a firewall may drop all probes. */
+export type HostState = 'unknown' | 'answering' | 'silent';
+
+export interface WatchedHostOptions {
+  readonly endpoint: Endpoint;
+  readonly clock: Clock;
+  readonly openLine: OpenLine;
+  /** millrace.host.silence.ms */
+  readonly silenceMs: number;
+  changed(state: HostState, before: HostState): void;
+}
+
+/** By then the kernel's own probe has usually been acknowledged. */
+const lateMs = probeIntervalMs + 100;
+/** So many more probes must be lost. They are counted because a node that stood still has sent none. */
+const probesNeeded = 5;
+/** With this probe a second line is tried, because a firewall may have forgotten the first. */
+const spareAtProbe = 3;
+/** The pause before a line is opened again. It doubles until a probe is acknowledged. */
+const firstPauseMs = 50;
+const longestPauseMs = 10_000;
+/** SSL and SASL_SSL. These listeners close a connection without a handshake, with a warning, so it is replaced before. */
+const encryptedProtocols: ReadonlySet<number> = new Set([1, 3]);
+const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
+
+/** Keeps a line to the host of one broker, and tells whether that host answers. */
+export class WatchedHost {
+  private readonly options: WatchedHostOptions;
+  private state: HostState = 'unknown';
+  private line: HostLine | null = null;
+  /** A line that is being opened, and will replace the other. */
+  private spare: HostLine | null = null;
+  private openedMs = 0;
+  private timer: Timer | null = null;
+  private lostProbes = 0;
+  private pauseMs = firstPauseMs;
+
+  constructor(options: WatchedHostOptions) {
+    this.options = options;
+    this.openLater();
+  }
+
+  /** Asks the kernel again, because the host may have answered since the last look. */
+  get isSilent(): boolean {
+    return this.state === 'silent' && this.line !== null && this.line.quietMs() >= this.options.silenceMs;
+  }
+
+  close(): void {
+    this.timer?.cancel();
+    this.line?.close();
+    this.spare?.close();
+  }
+
+  private openLater(): void {
+    this.after(this.pauseMs, () => this.openSpare());
+    this.pauseMs = Math.min(2 * this.pauseMs, longestPauseMs);
+  }
+
+  private openSpare(): void {
+    if (this.spare !== null) return;
+    const line: HostLine = this.options.openLine(this.options.endpoint, {
+      opened: () => this.opened(line),
+      closed: () => this.closed(line),
+    });
+    this.spare = line;
+  }
+
+  private opened(line: HostLine): void {
+    this.line?.close();
+    this.line = line;
+    this.spare = null;
+    this.openedMs = this.options.clock.monotonicMs();
+    this.lostProbes = 0;
+    this.after(lateMs, () => this.look(line));
+    if (this.state === 'silent') this.enter('answering');
+  }
+
+  private closed(line: HostLine): void {
+    if (line === this.spare) this.spare = null;
+    else this.line = null;
+    if (this.line !== null) return;
+    if (this.spare === null) this.openLater();
+    else this.timer?.cancel();
+    this.enter('unknown');
+  }
+
+  private look(line: HostLine): void {
+    const { clock, endpoint, silenceMs } = this.options;
+    const quietMs = line.quietMs();
+    const ageMs = clock.monotonicMs() - this.openedMs;
+    if (encryptedProtocols.has(endpoint.securityProtocol) && ageMs >= renewalMs) this.openSpare();
+    if (quietMs < lateMs) {
+      this.lostProbes = 0;
+      this.after(lateMs - quietMs, () => this.look(line));
+      // The acknowledgement that opened the line does not show that probes get through.
+      if (ageMs - quietMs < probeIntervalMs / 2) return;
+      this.pauseMs = firstPauseMs;
+      this.enter('answering');
+    } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.look(line));
+    else {
+      const isOver = this.lostProbes >= probesNeeded && quietMs >= silenceMs;
+      line.probe();
+      if (++this.lostProbes === spareAtProbe) this.openSpare();
+      this.after((silenceMs - lateMs) / probesNeeded, () => this.look(line));
+      if (isOver) this.enter('silent');
+    }
+  }
+
+  private enter(state: HostState): void {
+    const before = this.state;
+    this.state = state;
+    if (state !== before) this.options.changed(state, before);
+  }
+
+  private after(delayMs: number, fire: () => void): void {
+    this.timer?.cancel();
+    this.timer = this.options.clock.schedule(delayMs, fire);
+  }
+}

@@ -1,0 +1,88 @@
+import type { NodeId, Offset } from '../base/brands.ts';
+import type { BrokerState } from '../metadata/image/states.ts';
+import type { SilentHost } from '../protocol/silent-hosts.ts';
+
+/** What the active controller knows by itself. */
+export interface OwnView {
+  readonly nowMs: number;
+  readonly brokers: readonly BrokerState[];
+  /** The hosts that do not answer this node. */
+  readonly silent: readonly SilentHost[];
+  /** How long ago the broker last fetched the metadata log; Infinity if it never did from this controller. */
+  msSinceFetch(id: NodeId): number;
+}
+
+interface Report {
+  readonly epoch: Offset;
+  readonly atMs: number;
+  readonly silent: readonly SilentHost[];
+}
+
+/** A broker that returns with the same registration had not vanished. For so long only its session counts. */
+export const distrustMs = 300_000;
+
+function names(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolean {
+  return hosts.some((host) => host.id === id && host.epoch === epoch);
+}
+
+/**
+ * Decides whether the host of a broker has vanished. That is so if the host does not answer the controller, the broker
+ * has sent it nothing for as long, and most nodes miss the host too. The nodes are the unfenced brokers and the
+ * controller. The missed broker counts among them, as does a broker that reports nothing: so neither one node alone nor
+ * the smaller side of a split network is ever a majority.
+ */
+export class Witnesses {
+  private readonly nodeId: NodeId;
+  private readonly silenceMs: number;
+  /** The last heartbeat of each broker. */
+  private readonly reports = new Map<NodeId, Report>();
+  private readonly fenced = new Map<NodeId, { readonly epoch: Offset; readonly atMs: number }>();
+
+  constructor(nodeId: NodeId, silenceMs: number) {
+    this.nodeId = nodeId;
+    this.silenceMs = silenceMs;
+  }
+
+  /** A heartbeat came, which replaces what the broker reported before. */
+  heard(id: NodeId, epoch: Offset, silent: readonly SilentHost[], nowMs: number): void {
+    this.reports.set(id, { epoch, atMs: nowMs, silent });
+  }
+
+  /** The broker is fenced because `vanished` named it. */
+  noteFenced({ id, epoch }: BrokerState, nowMs: number): void {
+    this.fenced.set(id, { epoch, atMs: nowMs });
+  }
+
+  /** Forgets brokers that are no longer registered. */
+  keepOnly(isRegistered: (id: NodeId) => boolean): void {
+    for (const known of [this.reports, this.fenced]) for (const id of known.keys()) if (!isRegistered(id)) known.delete(id);
+  }
+
+  vanished(view: OwnView): BrokerState[] {
+    const others = view.brokers.filter(({ id, fenced }) => !fenced && id !== this.nodeId);
+    return others.filter((broker) => {
+      if (!names(view.silent, broker)) return false;
+      if (this.isHeard(broker, view) || this.hasReturned(broker, view.nowMs)) return false;
+      const witnesses = others.filter((other) => other !== broker && this.misses(other, broker, view.nowMs));
+      return 2 * (witnesses.length + 1) > others.length + 1;
+    });
+  }
+
+  private isHeard(broker: BrokerState, view: OwnView): boolean {
+    return this.recentReport(broker, view.nowMs) !== undefined || view.msSinceFetch(broker.id) < this.silenceMs;
+  }
+
+  private hasReturned({ id, epoch }: BrokerState, nowMs: number): boolean {
+    const last = this.fenced.get(id);
+    return last?.epoch === epoch && nowMs - last.atMs < distrustMs;
+  }
+
+  private misses(witness: BrokerState, broker: BrokerState, nowMs: number): boolean {
+    return names(this.recentReport(witness, nowMs)?.silent ?? [], broker);
+  }
+
+  private recentReport({ id, epoch }: BrokerState, nowMs: number): Report | undefined {
+    const report = this.reports.get(id);
+    return report?.epoch === epoch && nowMs - report.atMs < this.silenceMs ? report : undefined;
+  }
+}

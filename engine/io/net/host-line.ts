@@ -1,0 +1,36 @@
+import { connect } from 'node:net';
+import { canProbeConnections, keepProbing, msSinceAcknowledgement } from '../../../native-bindings/descriptors.ts';
+import type { OpenLine } from '../../base/host-line.ts';
+import { descriptorOf } from './hand-over.ts';
+
+/** Without a limit the kernel would try for minutes, at ever longer intervals. */
+const connectMs = 5000;
+
+const open: OpenLine = ({ host, port }, events) => {
+  const socket = connect({ host, port, timeout: connectMs });
+  const probe = (): boolean => {
+    const fd = descriptorOf(socket);
+    return fd !== null && keepProbing(fd);
+  };
+  socket.once('connect', () => {
+    socket.setTimeout(0);
+    if (probe()) events.opened();
+    else socket.destroy();
+  });
+  // A broker sends nothing unasked, so bytes come from another program.
+  for (const event of ['timeout', 'data', 'error']) socket.on(event, () => socket.destroy());
+  const closed = (): void => events.closed();
+  socket.once('close', closed);
+  socket.unref();
+  return {
+    quietMs: () => {
+      const fd = descriptorOf(socket);
+      return (fd === null ? null : msSinceAcknowledgement(fd)) ?? 0;
+    },
+    probe,
+    close: () => socket.off('close', closed).destroy(),
+  };
+};
+
+/** Null on systems without the C code of `native-bindings`. */
+export const openLine: OpenLine | null = canProbeConnections ? open : null;

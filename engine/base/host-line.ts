@@ -6,7 +6,7 @@ export const probeIntervalMs = 1000;
  * whatever its process does and however full its accept queue is. So only a host or a network that is gone is silent.
  */
 export interface HostLine {
-  /** How long ago the host last acknowledged something. */
+  /** How long ago the host last acknowledged something, in whole milliseconds. */
   quietMs(): number;
   /** Sends one more probe now, if the line has been quiet for `probeIntervalMs`. */
   probe(): void;

@@ -103,11 +103,13 @@ export class WatchedHost {
       this.enter('answering');
     } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.look(line));
     else {
-      const isOver = this.lostProbes >= probesNeeded && quietMs >= silenceMs;
+      const leftMs = silenceMs - quietMs;
+      const hasProbed = this.lostProbes >= probesNeeded;
       line.probe();
       if (++this.lostProbes === spareAtProbe) this.openSpare();
-      this.after((silenceMs - lateMs) / probesNeeded, () => this.look(line));
-      if (isOver) this.enter('silent');
+      const stepMs = (silenceMs - lateMs) / probesNeeded;
+      this.after(hasProbed && leftMs > 0 ? Math.min(leftMs, stepMs) : stepMs, () => this.look(line));
+      if (hasProbed && leftMs <= 0) this.enter('silent');
     }
   }
 

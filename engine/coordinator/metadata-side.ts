@@ -8,6 +8,7 @@ import { Controller } from '../controller/controller.ts';
 import type { ControllerObserver } from '../controller/controller-observer.ts';
 import { HostWatch } from '../controller/host-watch.ts';
 import type { IsListening } from '../controller/reachable-brokers.ts';
+import { LeaderWatch } from '../controller-access/channel/leader-watch.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { sharedMs, systemClock } from '../io/clock.ts';
 import { digests } from '../io/digests.ts';
@@ -200,6 +201,8 @@ export class MetadataSide {
     const { config, logger } = this.options.node;
     const silenceMs = config.values.number('millrace.host.silence.ms');
     if (silenceMs === 0 || openLine === null) return undefined;
+    // A report that no controller could take is due when one leads.
+    this.raft.register(new LeaderWatch(() => this.options.hostsChanged()));
     return new HostWatch({
       nodeId: config.nodeId,
       clock: systemClock,

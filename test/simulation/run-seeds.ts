@@ -1,6 +1,7 @@
 import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { faultKinds } from './faults/kinds.ts';
+import { hostPaths } from './hosts/hosts.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
@@ -12,7 +13,7 @@ const seedsThatShowAll = 100;
 /** Each kind has its own runs for the same seeds. */
 export type SeedKind = Pick<
   SimulationOptions,
-  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier'
+  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier' | 'withHosts'
 >;
 
 export interface SeedsResult {
@@ -58,7 +59,8 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({ withData, withTransactions, withDelays, withShares, withTier }: SeedKind): string[] {
+function namesToBeSeen({ withData, withTransactions, withDelays, withShares, withTier, withHosts }: SeedKind): string[] {
+  if (withHosts === true) return [...hostPaths];
   if (withTier === true) return [...tierPaths];
   if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
@@ -86,6 +88,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -10,6 +10,7 @@ import type { SimulationResult } from './simulate.ts';
  * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
  * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
+ * With `--hosts`, alone or beside `--data`, nodes watch each other's hosts, and these vanish or only seem to.
  * With `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails.
  */
 const { values } = parseArgs({
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
     shares: { type: 'boolean', default: false },
+    hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
@@ -67,6 +69,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withDelays: values.delays,
   withShares: values.shares,
   withTier: values.tiered,
+  withHosts: values.hosts,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

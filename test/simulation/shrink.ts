@@ -2,11 +2,12 @@ import { type SimulationResult, simulate } from './simulate.ts';
 
 /** Leaves out what the failure does not need: one fault after the other, as long as the seed still fails. */
 export async function shrink(failed: SimulationResult): Promise<Set<number>> {
-  const { seed, withData, withTransactions, withDelays, withShares, withTier } = failed;
+  const { seed, withData, withTransactions, withDelays, withShares, withTier, withHosts } = failed;
+  const kind = { withData, withTransactions, withDelays, withShares, withTier, withHosts };
   const without = new Set<number>();
   for (const { number } of failed.plan.toReversed()) {
     without.add(number);
-    const { failure } = await simulate({ seed, withData, withTransactions, withDelays, withShares, withTier, without });
+    const { failure } = await simulate({ seed, ...kind, without });
     if (failure === null) without.delete(number);
   }
   return without;

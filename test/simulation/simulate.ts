@@ -17,6 +17,7 @@ import { Course } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { beginFault } from './faults/kinds.ts';
 import { drawPlan, type Fault } from './faults/plan.ts';
+import { drawHostSetup, Hosts } from './hosts/hosts.ts';
 import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
@@ -68,6 +69,8 @@ export interface SimulationOptions {
   readonly withShares?: boolean;
   /** With `withData`, beside any of the above: the data topic is tiered, to a bucket that fails. */
   readonly withTier?: boolean;
+  /** Alone or with `withData`: nodes watch each other's hosts, and these vanish or only seem to. */
+  readonly withHosts?: boolean;
 }
 
 export interface SimulationResult {
@@ -77,6 +80,7 @@ export interface SimulationResult {
   readonly withDelays: boolean;
   readonly withShares: boolean;
   readonly withTier: boolean;
+  readonly withHosts: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -98,6 +102,7 @@ export function setupOf(seed: number, withData: boolean): Setup {
 
 function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
   const { withData = false, withTransactions, withDelays, withShares } = options;
+  if (options.withHosts === true) return drawHostSetup(random, withData);
   if (withShares === true) return drawShareSetup(random);
   if (withDelays === true) return { ...drawSetup(random, true), groups: 0 };
   return withTransactions === true ? drawTransactionSetup(random) : drawSetup(random, withData);
@@ -125,6 +130,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withDelays: options.withDelays === true,
     withShares: options.withShares === true,
     withTier: options.withTier === true,
+    withHosts: options.withHosts === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -164,8 +170,9 @@ class Simulation {
     const drawn = isOfStreams ? drawStreamsSetup(world.chance()) : setupFrom(world.chance(), options);
     const setup = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
-    this.plan = drawPlan(world.chance(), setup);
+    this.plan = setup.hosts?.hasEpisodes === true ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
+    if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
     this.#client = new AdminClient(this.cluster);
     this.#changes = new TopicChanges(this.cluster, this.#client, world.chance());
     this.cluster.nudge = () => this.#changes.act();
@@ -192,6 +199,7 @@ class Simulation {
     await cluster.format();
     cluster.start();
     this.#schedulePlan();
+    this.#world.hosts?.start();
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();

@@ -3,6 +3,7 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { BrokerRegistration } from '../../../engine/controller-access/channel/broker-registration.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
+import type { SilentHost } from '../../../engine/protocol/silent-hosts.ts';
 import { randomUuid } from '../../../engine/protocol/uuid.ts';
 import { supportedFeatures } from '../../support/worlds/controller-fixture.ts';
 import { clusterId, directoryIdOf, voterOf } from './setup.ts';
@@ -15,6 +16,8 @@ export interface BrokerEnvironment {
   readonly logger: Logger;
   readonly previousBrokerEpoch: number;
   readonly ask: Ask;
+  readonly heartbeatIntervalMs: number | undefined;
+  readonly silentHosts: () => readonly SilentHost[];
   /** The image offset that the node's shard has acted on. */
   readonly imageOffset: () => number;
   readonly failed: (error: unknown) => void;
@@ -38,7 +41,8 @@ export class BrokerPart {
       features: supportedFeatures,
       logDirs: [directoryIdOf(nodeId)],
       previousBrokerEpoch,
-      heartbeatIntervalMs: 500,
+      heartbeatIntervalMs: environment.heartbeatIntervalMs ?? 500,
+      silentHosts: environment.silentHosts,
       clock,
       logger,
       // The faults may last longer than a broker would wait.

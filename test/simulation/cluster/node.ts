@@ -1,6 +1,8 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import { type Disk, DiskError } from '../../../engine/base/disk.ts';
 import type { RespondWithBody } from '../../../engine/controller/controller.ts';
+import type { HostWatch } from '../../../engine/controller/host-watch.ts';
+import { LeaderWatch } from '../../../engine/controller-access/channel/leader-watch.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
 import { LogError } from '../../../engine/log/log-error.ts';
 import { apiRow } from '../../../engine/protocol/api-table.ts';
@@ -124,6 +126,7 @@ export class SimulatedNode {
     const disk = this.disk.open(life);
     let data: ShardPart | null = null;
     let wire: WirePart | null = null;
+    const hosts = this.#watchHosts(life, clock);
     const quorum: QuorumPart = await openQuorumPart(disk, {
       nodeId: this.id,
       setup: this.#setup,
@@ -138,7 +141,9 @@ export class SimulatedNode {
         }
       },
       votersChanged: () => wire?.votersChanged(),
+      hosts,
       committed: (changes) => {
+        if (changes.brokersChanged) hosts?.update(quorum.image.committed.brokers);
         if (data?.isPublishing === true) data.publish(changes);
         else quorum.controller.published(changes.imageOffset);
         this.#controllerPart?.imageChanged(quorum.image);
@@ -151,10 +156,10 @@ export class SimulatedNode {
     if (checkers.isOn) await watch.open();
     if (this.observed.shadow.end.endOffset < this.#lastEnd) coverage.count('log shorter after a restart');
     if (quorum.storage.election?.leaderId === this.id) coverage.count('leader starts again');
-    if (this.#setup.dataPartitions > 0) {
-      wire = this.#makeWire(life, clock, quorum);
-      if (this.isBroker) data = this.#makeShard(life, clock, disk, quorum, wire);
-    }
+    const hasData = this.#setup.dataPartitions > 0;
+    if (hasData || hosts !== undefined) wire = this.#makeWire(life, clock, quorum);
+    if (hasData && this.isBroker) data = this.#makeShard(life, clock, disk, quorum, wire!);
+    if (hosts !== undefined) quorum.driver.register(new LeaderWatch(() => this.broker?.registration.hostsChanged()));
     await quorum.driver.start();
     if (!life.isAlive) return;
     this.quorum = quorum;
@@ -163,20 +168,32 @@ export class SimulatedNode {
     const ask: Ask =
       wire?.toController.ask ?? ((apiKey, request, answered) => this.#ask(life, clock, apiKey, request, answered));
     const shared = { nodeId: this.id, clock, random, logger, ask };
-    if (this.isBroker) this.#register(shared, quorum, data);
+    if (this.isBroker) this.#register(shared, quorum, data, hosts);
     else this.#controllerPart = new ControllerPart(shared);
     checkers.tell((checker) => checker.epoch?.(this.observed!, quorum.driver.epoch()));
+  }
+
+  #watchHosts(life: ProcessLife, clock: NodeClock): HostWatch | undefined {
+    const hosts = this.#world.hosts?.watchOf(life, clock, this.#world.logger(this.id), (ids) => {
+      this.quorum?.driver.silentHosts(ids, hosts!.silenceMs);
+      this.quorum?.controller.hostsChanged();
+      this.broker?.registration.hostsChanged();
+    });
+    return hosts;
   }
 
   #register(
     shared: Pick<BrokerEnvironment, 'nodeId' | 'clock' | 'random' | 'logger' | 'ask'>,
     quorum: QuorumPart,
     data: ShardPart | null,
+    hosts: HostWatch | undefined,
   ): void {
     this.broker = new BrokerPart({
       ...shared,
       isController: this.#setup.voters.includes(this.id),
       imageOffset: () => (data?.isPublishing === true ? data.publisher.publishedOffset : quorum.image.committed.offset),
+      heartbeatIntervalMs: this.#setup.hosts?.heartbeatIntervalMs,
+      silentHosts: () => hosts?.toldTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],
       previousBrokerEpoch: this.#previousBrokerEpoch,
       failed: (error) => this.#world.fail(error),
     });

@@ -3,6 +3,7 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { rulesOfDefinitions } from '../../../engine/controller/config-definitions.ts';
 import { Controller } from '../../../engine/controller/controller.ts';
+import type { SilentHosts } from '../../../engine/controller/host-watch.ts';
 import { digests } from '../../../engine/io/digests.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
@@ -32,6 +33,7 @@ export interface QuorumEnvironment {
   readonly logger: Logger;
   readonly send: NonNullable<RaftDriverOptions['send']>;
   readonly votersChanged: () => void;
+  readonly hosts: SilentHosts | undefined;
   /** The committed image moved. */
   readonly committed: (changes: ImageChanges) => void;
   readonly failed: (error: unknown) => void;
@@ -72,7 +74,8 @@ export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment)
     random,
     logger,
     clientLog: logger,
-    sessionTimeoutMs: 3_000,
+    sessionTimeoutMs: setup.hosts?.sessionTimeoutMs ?? 3_000,
+    hosts: environment.hosts,
     maxIdleIntervalMs: 500,
     committed: environment.committed,
   });

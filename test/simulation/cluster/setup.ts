@@ -44,6 +44,8 @@ export interface Setup {
    * The number of transactional ids, which write to the data topic, and of partitions of the topic that stores them.
    */
   readonly transactions: number;
+  /** Nodes watch each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
+  readonly hosts?: { readonly hasEpisodes: boolean; readonly sessionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   /** Of the brokers. */
   readonly properties: ReadonlyMap<string, string>;
 }

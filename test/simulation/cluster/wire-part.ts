@@ -96,7 +96,7 @@ export class WirePart {
     return createControllerChannels({
       nodeId,
       softwareVersion: 'simulated',
-      sessionTimeoutMs: 3_000,
+      sessionTimeoutMs: this.#environment.setup.hosts?.sessionTimeoutMs ?? 3_000,
       clock,
       random,
       logger,

@@ -18,7 +18,7 @@ function anyUp(cluster: Cluster, random: SeededRandom): SimulatedNode | null {
 }
 
 /** Cuts links and answers what heals them. */
-function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]): End {
+export function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]): End {
   const { network } = cluster;
   for (const [from, to] of links) network.cut(from, to);
   return () => {
@@ -26,11 +26,11 @@ function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]
   };
 }
 
-function pairs(from: readonly SimulatedNode[], to: readonly SimulatedNode[]): [number, number][] {
+export function pairs(from: readonly SimulatedNode[], to: readonly SimulatedNode[]): [number, number][] {
   return from.flatMap((a) => to.filter((b) => b !== a).map((b): [number, number] => [a.id, b.id]));
 }
 
-function bothWays(links: readonly (readonly [number, number])[]): (readonly [number, number])[] {
+export function bothWays(links: readonly (readonly [number, number])[]): (readonly [number, number])[] {
   return [...links, ...links.map(([from, to]) => [to, from] as const)];
 }
 

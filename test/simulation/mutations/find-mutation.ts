@@ -41,7 +41,9 @@ export function kindOf({
   withDelays,
   withShares,
   withTier,
+  withHosts,
 }: Mutation): string[] {
+  if (withHosts === true) return ['--hosts'];
   if (withTier === true) return withTransactions === true ? ['--tiered', '--transactions'] : ['--tiered'];
   if (withShares === true) return ['--shares'];
   if (withDelays === true) return ['--delays'];

@@ -1,3 +1,5 @@
+import { hostMutations } from '../hosts/mutations.ts';
+
 /** A deliberate fault in the code: text of a module that is replaced when the module is loaded. */
 export interface Mutation {
   readonly name: string;
@@ -18,6 +20,8 @@ export interface Mutation {
   readonly withDelays?: boolean;
   /** Uses seeds with tiered storage, on whole brokers. */
   readonly withTier?: boolean;
+  /** Uses seeds in which hosts vanish. */
+  readonly withHosts?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -453,4 +457,5 @@ export const mutations: readonly Mutation[] = [
     seeds: 50,
     withTier: true,
   },
+  ...hostMutations,
 ];

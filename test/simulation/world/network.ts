@@ -120,6 +120,21 @@ export class Network {
     this.#link(from, to).extraDelayMs = extraDelayMs;
   }
 
+  /** Whether single packets get from one kernel to the other. What the processes do does not matter. */
+  carries(from: number, to: number): boolean {
+    return !this.isCut(from, to) && !this.#silent.has(from) && !this.#silent.has(to);
+  }
+
+  /** How long a single packet takes; null if it is lost by chance. */
+  packetDelayMs(from: number, to: number): number | null {
+    return this.#isLost() ? null : this.#delayMs(from, to) + this.#link(from, to).extraDelayMs;
+  }
+
+  longestRoundTripMs(a: number, b: number): number {
+    const { minDelayMs, spreadDelayMs } = this.#profile;
+    return 2 * (minDelayMs + spreadDelayMs) + this.#link(a, b).extraDelayMs + this.#link(b, a).extraDelayMs;
+  }
+
   /** A machine without power tells nobody that its connections are gone. */
   powerOff(nodeId: number): void {
     this.#silent.add(nodeId);
@@ -225,10 +240,13 @@ export class Network {
     return this.lossOneIn > 0 && this.#random.oneIn(this.lossOneIn);
   }
 
-  #transmit(from: number, to: number, arrive: () => void): void {
+  #delayMs(from: number, to: number): number {
     const { minDelayMs, spreadDelayMs } = this.#profile;
-    const delayMs = from === to ? 0.01 : minDelayMs + (this.#random.below(1000) / 1000) * spreadDelayMs;
-    this.#link(from, to).transmit(this.#scheduler, delayMs, arrive);
+    return from === to ? 0.01 : minDelayMs + (this.#random.below(1000) / 1000) * spreadDelayMs;
+  }
+
+  #transmit(from: number, to: number, arrive: () => void): void {
+    this.#link(from, to).transmit(this.#scheduler, this.#delayMs(from, to), arrive);
   }
 
   #resetBetween(a: number, b: number): void {

@@ -5,6 +5,7 @@ import { Checkers } from '../checkers/all.ts';
 import { LeaderWatch } from '../cluster/leader-watch.ts';
 import { PartitionWatch } from '../cluster/partition-watch.ts';
 import { Coverage } from '../coverage.ts';
+import type { Hosts } from '../hosts/hosts.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import { dataTopic } from '../workload/records.ts';
 import { Scheduler } from './scheduler.ts';
@@ -26,6 +27,8 @@ export class World {
   isCalm = false;
   /** Only in runs with tiered storage. */
   tier: TierWorld | undefined;
+  /** Only in runs in which nodes watch each other's hosts. */
+  hosts: Hosts | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -49,7 +52,7 @@ export class World {
 
   /** A node's log, of which the trace takes warnings and errors. */
   logger(nodeId: number): MemoryLogger {
-    return new TracingLogger(nodeId, this.trace, this.coverage);
+    return new TracingLogger(nodeId, this);
   }
 }
 
@@ -67,13 +70,13 @@ const pathsByMessage: Readonly<Record<string, string>> = {
 class TracingLogger extends MemoryLogger {
   readonly #nodeId: number;
   readonly #trace: Trace;
-  readonly #coverage: Coverage;
+  readonly #world: World;
 
-  constructor(nodeId: number, trace: Trace, coverage: Coverage) {
+  constructor(nodeId: number, world: World) {
     super();
-    this.#coverage = coverage;
+    this.#world = world;
     this.#nodeId = nodeId;
-    this.#trace = trace;
+    this.#trace = world.trace;
   }
 
   override debug(): void {
@@ -82,12 +85,13 @@ class TracingLogger extends MemoryLogger {
 
   override info(_fields: object, message: string): void {
     const path = pathsByMessage[message];
-    if (path !== undefined) this.#coverage.count(path);
+    if (path !== undefined) this.#world.coverage.count(path);
     this.#trace.note(`${this.#nodeId}: ${message}`);
   }
 
   override warn(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields)}`);
+    if (message === 'fencing a broker') this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
   }
 
   override error(fields: object, message: string): void {

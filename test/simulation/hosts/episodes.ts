@@ -1,0 +1,70 @@
+import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
+import { bothWays, cutting, pairs } from '../faults/kinds.ts';
+
+type End = () => void;
+
+export interface Scene {
+  readonly cluster: Cluster;
+  readonly random: SeededRandom;
+  /** The broker that the episode is about. */
+  readonly node: SimulatedNode;
+  readonly leader: SimulatedNode;
+}
+
+function stopped({ life }: SimulatedNode): End {
+  life!.pause();
+  return () => life!.resume();
+}
+
+function together(...ends: End[]): End {
+  return () => {
+    for (const end of ends) end();
+  };
+}
+
+function apart(cluster: Cluster, some: readonly SimulatedNode[], others: readonly SimulatedNode[]): End {
+  return cutting(cluster, bothWays(pairs(some, others)));
+}
+
+/** After these the broker must be replaced in time. */
+export const vanishings = {
+  'a host loses its power': ({ node }) => {
+    node.powerOff();
+    return () => node.start();
+  },
+  'a host loses its cable': ({ cluster, node }) => apart(cluster, [node], cluster.nodes),
+  'a host sends nothing': ({ cluster, node }) => cutting(cluster, pairs([node], cluster.nodes)),
+} satisfies Record<string, (scene: Scene) => End>;
+
+/** These look like a vanished host to some node. */
+export const lookAlikes = {
+  'a host receives nothing': ({ cluster, node }) => cutting(cluster, pairs(cluster.nodes, [node])),
+  'a broker stands still': ({ node }) => stopped(node),
+  'a broker is cut off from the controller': ({ cluster, node, leader }) => apart(cluster, [node], [leader]),
+  'a stopped broker is cut off from the controller': ({ cluster, node, leader }) =>
+    together(stopped(node), apart(cluster, [node], [leader])),
+  'a stopped broker is cut off from all but the controller': ({ cluster, node, leader }) => {
+    const others = cluster.nodes.filter((other) => other !== leader);
+    return together(stopped(node), apart(cluster, [node], others));
+  },
+  'the controller and one broker are cut off': ({ cluster, node, leader }) => {
+    const others = cluster.nodes.filter((other) => other !== leader && other !== node);
+    return apart(cluster, [leader, node], others);
+  },
+  'a stopped broker is far away': ({ cluster, node, random }) => {
+    const links = bothWays(pairs([node], cluster.nodes));
+    const slowDown = (delayMs: number): void => {
+      for (const [from, to] of links) cluster.network.slowDown(from, to, delayMs);
+    };
+    slowDown(100 + random.below(160));
+    return together(stopped(node), () => slowDown(0));
+  },
+  'a stopped broker loses packets': ({ cluster, node, random }) => {
+    cluster.network.lossOneIn = 5 + random.below(20);
+    return together(stopped(node), () => {
+      cluster.network.lossOneIn = 0;
+    });
+  },
+} satisfies Record<string, (scene: Scene) => End>;

@@ -1,0 +1,38 @@
+const witnesses = 'engine/controller/witnesses.ts';
+const majority = 'return 2 * (witnesses.length + 1) > others.length + 1;';
+
+/** Faults in what replaces a vanished host; a part of ../mutations/list.ts. */
+export const hostMutations = [
+  { name: 'the controller needs no witness', file: witnesses, from: majority, to: 'return true;' },
+  { name: 'one witness is enough', file: witnesses, from: majority, to: 'return witnesses.length > 0;' },
+  {
+    name: 'witnesses count although the host answers the controller',
+    file: 'engine/controller/lost-brokers.ts',
+    from: 'const silent = hosts.silent();',
+    to: 'const silent = Array.from(image.written.brokers(), ([, broker]) => broker);',
+  },
+  {
+    name: 'a host is silent as soon as one probe is late',
+    file: 'engine/controller/host-watch.ts',
+    from: 'new WatchedHost({ endpoint, clock, openLine, silenceMs, changed })',
+    to: 'new WatchedHost({ endpoint, clock, openLine, silenceMs: 1_105, changed })',
+  },
+  {
+    name: 'a witness waits for its next heartbeat',
+    file: 'engine/controller-access/channel/broker-registration.ts',
+    from: 'if (this.#hasNewSilence() && !this.#isStale) this.#heartbeatNow();',
+    to: '',
+  },
+  {
+    name: 'voters wait for the fetch time-out of a vanished leader',
+    file: 'engine/raft/responses.ts',
+    from: 'role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, soonerMs + spreadMs(core));',
+    to: '',
+  },
+  {
+    name: 'an observer waits for the answer of a vanished leader',
+    file: 'engine/raft/poll.ts',
+    from: '!(isChoosy && silentHosts.has(id))',
+    to: 'true',
+  },
+].map((mutation) => ({ ...mutation, seeds: 150, withHosts: true }));

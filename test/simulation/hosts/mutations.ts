@@ -12,12 +12,6 @@ export const hostMutations = [
     to: 'const silent = Array.from(image.written.brokers(), ([, broker]) => broker);',
   },
   {
-    name: 'a host is silent as soon as one probe is late',
-    file: 'engine/controller/host-watch.ts',
-    from: 'new WatchedHost({ endpoint, clock, openLine, silenceMs, changed })',
-    to: 'new WatchedHost({ endpoint, clock, openLine, silenceMs: 1_105, changed })',
-  },
-  {
     name: 'a witness waits for its next heartbeat',
     file: 'engine/controller-access/channel/broker-registration.ts',
     from: 'if (this.#hasNewSilence() && !this.#isStale) this.#heartbeatNow();',

@@ -37,6 +37,8 @@ export interface NodeOptions {
   readonly release?: KafkaRelease;
   /** Of ours: run in place of `bin/millrace.js`. */
   readonly program?: string;
+  /** Of ours: a command that becomes the node. */
+  readonly behind?: readonly string[];
 }
 
 /** @param firstId ids follow one another. */
@@ -136,11 +138,11 @@ export class ClusterNode {
   /** Starts a process of ours; `serving()` tells when it serves. */
   begin(): Millrace {
     const { port, controllerPort } = this.place;
-    const { program } = this.options;
+    const { program, behind = [] } = this.options;
     const { properties } = this;
     // A single node's own address is no substitute for the voters.
     const without = 'controller.quorum.bootstrap.servers' in properties ? [] : ['controller.quorum.bootstrap.servers'];
-    const options = { properties, without, ...(program === undefined ? {} : { program }) };
+    const options = { properties, without, behind, ...(program === undefined ? {} : { program }) };
     this.ours = new Millrace(options, [port, controllerPort], this.home);
     return this.ours;
   }

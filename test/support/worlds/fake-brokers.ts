@@ -3,6 +3,7 @@ import { loadCall } from '../../../engine/controller/api-calls.ts';
 import { rulesOfDefinitions } from '../../../engine/controller/config-definitions.ts';
 import { Controller } from '../../../engine/controller/controller.ts';
 import type { ControllerSettings } from '../../../engine/controller/decision.ts';
+import type { BrokerProbes } from '../../../engine/controller/lost-brokers.ts';
 import { digests } from '../../../engine/io/digests.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
@@ -50,7 +51,7 @@ export class FakeBrokers {
   readonly refusing = new Set<number>();
   readonly #connections = new Map<number, object>();
 
-  constructor(overrides: Partial<ControllerSettings> = {}) {
+  constructor(overrides: Partial<ControllerSettings> = {}, probes: BrokerProbes = {}) {
     const { log, image, clock } = this;
     this.controller = new Controller({
       digests,
@@ -66,6 +67,7 @@ export class FakeBrokers {
       sessionTimeoutMs: 9000,
       maxIdleIntervalMs: 0,
       isListening: ({ id }, answered) => answered(!this.refusing.has(id)),
+      ...probes,
       committed: (changes) => this.controller.published(changes.imageOffset),
     });
     log.follower = this.controller;

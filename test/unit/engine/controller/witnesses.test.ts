@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { distrustMs, Witnesses } from '../../../../engine/controller/witnesses.ts';
+import type { BrokerState } from '../../../../engine/metadata/image/states.ts';
+
+const silenceMs = 1600;
+const host = (id: number) => ({ id, epoch: 10 * id });
+
+/** The controller is node 1, and misses the host of broker 2. */
+class Case {
+  readonly witnesses = new Witnesses(1, silenceMs);
+  brokers: BrokerState[];
+  silent = [host(2)];
+  nowMs = 10_000;
+  fetchedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(brokerIds: readonly number[], witnessIds: readonly number[]) {
+    this.brokers = brokerIds.map((id) => ({ ...host(id), fenced: false }) as BrokerState);
+    for (const id of witnessIds) this.reports(id);
+  }
+
+  reports(id: number, silent = [host(2)], epoch = host(id).epoch): void {
+    this.witnesses.heard(id, epoch, silent, this.nowMs);
+  }
+
+  vanished(): number[] {
+    const { nowMs, brokers, silent } = this;
+    const msSinceFetch = () => nowMs - this.fetchedMs;
+    return this.witnesses.vanished({ nowMs, brokers, silent, msSinceFetch }).map(({ id }) => id);
+  }
+}
+
+const layouts: readonly (readonly [string, number[], number[], boolean])[] = [
+  ['two nodes have no witness', [1, 2], [], false],
+  ['the controller’s own broker is no witness', [1, 2], [1], false],
+  ['a broker is no witness against itself', [1, 2, 3], [2], false],
+  ['three nodes need one witness', [1, 2, 3], [3], true],
+  ['the controller alone is not believed', [1, 2, 3], [], false],
+  ['a dedicated controller with two brokers needs one witness', [2, 3], [3], true],
+  ['half of the nodes are too few', [1, 2, 3, 4], [3], false],
+  ['three of five nodes are enough', [2, 3, 4, 5], [3, 4], true],
+  ['a broker that is not registered is no witness', [1, 2, 3], [4], false],
+];
+
+for (const [name, brokers, witnesses, isFenced] of layouts) {
+  test(name, () => assert.deepEqual(new Case(brokers, witnesses).vanished(), isFenced ? [2] : []));
+}
+
+const doubts: Readonly<Record<string, (given: Case) => unknown>> = {
+  'the host answers the controller': (given) => given.silent.pop(),
+  'the witness takes its report back': (given) => given.reports(3, []),
+  'the report is about an earlier registration': (given) => given.reports(3, [{ id: 2, epoch: 5 }]),
+  'the report is from an earlier registration': (given) => given.reports(3, [host(2)], 5),
+  'the report is old': (given) => (given.nowMs += silenceMs),
+  'the witness is fenced': (given) => (given.brokers[2] = { ...given.brokers[2], fenced: true }),
+  'the broker has sent a heartbeat': (given) => given.reports(2, []),
+  'the broker has fetched the metadata log': (given) => (given.fetchedMs = given.nowMs - silenceMs + 1),
+};
+
+for (const [name, change] of Object.entries(doubts)) {
+  test(`no broker has vanished if ${name}`, () => {
+    const given = new Case([1, 2, 3], [3]);
+    assert.deepEqual(given.vanished(), [2]);
+    change(given);
+    assert.deepEqual(given.vanished(), []);
+  });
+}
+
+test('a broker that came back keeps its whole session for a while, and a new process does not', () => {
+  const given = new Case([1, 2, 3], [3]);
+  given.witnesses.noteFenced(given.brokers[1], given.nowMs);
+  given.nowMs += distrustMs - 1;
+  given.reports(3);
+  assert.deepEqual(given.vanished(), []);
+  given.nowMs += 1;
+  assert.deepEqual(given.vanished(), [2]);
+  given.witnesses.noteFenced({ ...given.brokers[1], epoch: 5 }, given.nowMs);
+  assert.deepEqual(given.vanished(), [2]);
+});

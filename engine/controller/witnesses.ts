@@ -55,7 +55,8 @@ export class Witnesses {
 
   /** Forgets brokers that are no longer registered. */
   keepOnly(isRegistered: (id: NodeId) => boolean): void {
-    for (const known of [this.reports, this.fenced]) for (const id of known.keys()) if (!isRegistered(id)) known.delete(id);
+    for (const known of [this.reports, this.fenced])
+      for (const id of known.keys()) if (!isRegistered(id)) known.delete(id);
   }
 
   vanished(view: OwnView): BrokerState[] {

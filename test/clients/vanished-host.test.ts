@@ -45,7 +45,10 @@ test('a vanished host is replaced, although it ran the active controller, and a 
   await startAll(t, nodes);
   const tool = (name: string, id: number, words: string, input?: string): Promise<string> => {
     const server = ['--bootstrap-server', `${network.addressOf(id)}:${port}`];
-    return network.run([join(import.meta.dirname, '../../bin', `kafka-${name}.sh`), ...server, ...words.split(' ')], input);
+    return network.run(
+      [join(import.meta.dirname, '../../bin', `kafka-${name}.sh`), ...server, ...words.split(' ')],
+      input,
+    );
   };
   const said = (message: string, id: number): number => nodes.filter((node) => timesSaid(node, message, id) > 0).length;
 

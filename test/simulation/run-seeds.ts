@@ -59,7 +59,14 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({ withData, withTransactions, withDelays, withShares, withTier, withHosts }: SeedKind): string[] {
+function namesToBeSeen({
+  withData,
+  withTransactions,
+  withDelays,
+  withShares,
+  withTier,
+  withHosts,
+}: SeedKind): string[] {
   if (withHosts === true) return [...hostPaths];
   if (withTier === true) return [...tierPaths];
   if (withShares === true) return [...sharePaths];

@@ -45,7 +45,11 @@ export interface Setup {
    */
   readonly transactions: number;
   /** Nodes watch each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
-  readonly hosts?: { readonly hasEpisodes: boolean; readonly sessionTimeoutMs: number; readonly heartbeatIntervalMs: number };
+  readonly hosts?: {
+    readonly hasEpisodes: boolean;
+    readonly sessionTimeoutMs: number;
+    readonly heartbeatIntervalMs: number;
+  };
   /** Of the brokers. */
   readonly properties: ReadonlyMap<string, string>;
 }

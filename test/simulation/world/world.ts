@@ -91,7 +91,8 @@ class TracingLogger extends MemoryLogger {
 
   override warn(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields)}`);
-    if (message === 'fencing a broker') this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
+    if (message === 'fencing a broker')
+      this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
   }
 
   override error(fields: object, message: string): void {

@@ -70,7 +70,9 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
       : await balancedAfterMs(port, topic, names, members);
     const cpuMs = (cpuSeconds(pid) - before) * 1000;
     await deleteTopic(port, topic);
-    return { 'stable after ms': stableMs, 'broker CPU ms': cpuMs };
+    // Steadiness goes by the first figure, and under the consumer protocol the time is that of the heartbeats' intervals.
+    const [time, cpu] = [{ 'stable after ms': stableMs }, { 'broker CPU ms': cpuMs }];
+    return isClassic ? { ...time, ...cpu } : { ...cpu, ...time };
   };
   return overRounds({ ...load, members, properties }, properties, options, progress, round);
 }
@@ -85,7 +87,7 @@ export async function overRounds(
   const brokers = await startBrokers(options, properties);
   try {
     const targets = brokers.map(({ target }) => target);
-    return { rounds: await measuredRounds(targets, options, progress, measure), details };
+    return { ...(await measuredRounds(targets, options, progress, measure)), details };
   } finally {
     await stopBrokers(brokers);
   }

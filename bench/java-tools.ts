@@ -50,7 +50,7 @@ export async function runJavaTool(
     // Each is long enough for the broker.
     const times = { ...options, firstRounds: Math.min(1, options.firstRounds) };
     const targets = brokers.map(({ target }) => target);
-    return { rounds: await measuredRounds(targets, times, progress, round), details: { recordBytes } };
+    return { ...(await measuredRounds(targets, times, progress, round)), details: { recordBytes } };
   } finally {
     await stopBrokers(brokers);
   }

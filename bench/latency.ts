@@ -32,8 +32,8 @@ export async function runLatency(options: Options, progress: Progress): Promise<
   };
   try {
     const targets = brokers.map(({ target }) => target);
-    const rounds = await measuredRounds(targets, options, progress, round);
-    return { rounds, details: { rate: options.rate, recordBytes } };
+    const measured = await measuredRounds(targets, options, progress, round);
+    return { ...measured, details: { rate: options.rate, recordBytes } };
   } finally {
     await stopBrokers(brokers);
   }

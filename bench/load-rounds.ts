@@ -9,7 +9,7 @@ import { createTopic, deleteTopic, fillTopic, type Topic } from './load/topics.t
 import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { Progress } from './progress.ts';
-import type { Figures, Measured } from './report.ts';
+import type { Figures, Rounds } from './report.ts';
 import { type Measurable, measuredRounds } from './rounds.ts';
 import { startSink } from './sink/sink.ts';
 import type { Target } from './target.ts';
@@ -37,7 +37,7 @@ export async function loadRounds(
   load: Load,
   options: Options,
   progress: Progress,
-): Promise<Measured['rounds']> {
+): Promise<Rounds> {
   const batch = await batchOf(load.batch, 0);
   const brokerPlaces = brokers.map(
     (broker): Place => ({
@@ -45,9 +45,19 @@ export async function loadRounds(
       run: (round) => brokerRound(broker, load, batch, `bench${round}`, options),
     }),
   );
-  const sink: Place = { name: 'sink', run: () => sinkRound(load, batch, options) };
+  const kinds = options.bothSinks ? [false, true] : [options.sinkStores];
+  const sinks = kinds.map(
+    (sinkStores): Place => ({ name: 'sink', run: () => sinkRound(load, batch, { ...options, sinkStores }) }),
+  );
   const measure = async (place: Place, round: number): Promise<Figures> => figures(await place.run(round), load, batch);
-  return measuredRounds(brokerPlaces, options, progress, measure, options.sink ? [sink] : []);
+  const measured = await measuredRounds(brokerPlaces, options, progress, measure, options.sink ? sinks : []);
+  if (!options.bothSinks) return measured;
+  // Each round has the plain sink, and then the one that stores.
+  const ofSinks = measured.rounds.filter(({ target }) => target === 'sink');
+  const [rounds, withStoringSink] = [0, 1].map((kind) =>
+    measured.rounds.filter((turn) => turn.target !== 'sink' || ofSinks.indexOf(turn) % 2 === kind),
+  );
+  return { ...measured, rounds, withStoringSink };
 }
 
 /** Where the load goes, by the name that it has in the results. */

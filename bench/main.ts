@@ -1,25 +1,18 @@
 /** The bench suite: `npm run bench -- --help`. */
 import { hostname } from 'node:os';
-import { holdMemory } from './ballast.ts';
 import { exitOnSignals } from './children.ts';
 import { clusterCommand } from './cluster/command.ts';
 import { compareCommand } from './compare/command.ts';
+import { Logbook } from './logbook.ts';
 import { withMemoryDisk } from './memory-disk.ts';
 import { type Options, readOptions, usage } from './options.ts';
 import { pageCommand } from './page/command.ts';
-import { logRoot } from './peer/node-properties.ts';
-import { planOf, type Step } from './plan.ts';
-import { Progress, showSeconds } from './progress.ts';
-import { lineOf, type RunResult, record, tableOf } from './report.ts';
+import { figuresCommand } from './page-figures.ts';
+import { listOf, planOf } from './plan.ts';
+import { runMain } from './run-main.ts';
 import { runSteps } from './suite.ts';
 
-try {
-  await main(process.argv.slice(2));
-} catch (error) {
-  if (!(error instanceof Error)) throw error;
-  process.stderr.write(`${error.message}\n`);
-  process.exitCode = 2;
-}
+await runMain(() => main(process.argv.slice(2)));
 
 async function main(args: readonly string[]): Promise<void> {
   const [command, ...rest] = args;
@@ -27,6 +20,8 @@ async function main(args: readonly string[]): Promise<void> {
     pageCommand(rest);
   } else if (command === 'compare') {
     process.exitCode = compareCommand(rest);
+  } else if (command === 'figures') {
+    await figuresCommand(rest);
   } else if (command === 'cluster') {
     await clusterCommand(rest);
   } else {
@@ -45,24 +40,8 @@ async function bench(options: Options): Promise<void> {
     return;
   }
   exitOnSignals();
-  const progress = new Progress(process.stderr);
-  const suite = new Date().toISOString();
-  const release = await holdMemory(logRoot(options.logRoot), options.ballastGb);
-  const failures = await runSteps(steps, progress, (result: RunResult, used: Options) => {
-    const line = lineOf(result, used, suite);
-    record(line, options.results);
-    progress.clear();
-    process.stdout.write(options.json ? `${JSON.stringify(line)}\n` : tableOf(result));
-  });
-  release();
-  if (failures > 0) {
-    progress.note(`${failures} of ${steps.length} failed`);
-    process.exitCode = 1;
-  }
-}
-
-function listOf(steps: readonly Step[]): string {
-  const lines = steps.map(({ name, seconds }) => `${name.padEnd(40)} ${showSeconds(seconds)}`);
-  const all = steps.reduce((sum, { seconds }) => sum + seconds, 0);
-  return `${lines.join('\n')}\n${`${steps.length} steps`.padEnd(40)} ${showSeconds(all)}\n`;
+  const logbook = new Logbook();
+  logbook.progress.plan(steps);
+  await runSteps(steps, logbook);
+  logbook.close();
 }

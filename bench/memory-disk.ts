@@ -4,7 +4,7 @@
  * writes a log is the kernel's, which hands out pages one by one.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { Options } from './options.ts';
@@ -12,6 +12,23 @@ import type { Options } from './options.ts';
 interface MemoryDisk {
   readonly path: string;
   remove(): void;
+}
+
+const tmpfsMagic = 0x01021994;
+
+export function isInMemory(directory: string): boolean {
+  return statfsSync(directory).type === tmpfsMagic;
+}
+
+export function refuseMemory(disk: string): void {
+  if (isInMemory(disk)) throw new Error(`${disk} is in memory: name a directory on a disk with --disk`);
+}
+
+/** The places that `--on` leaves. */
+export function placesOf(on: string | undefined): readonly ('memory' | 'disk')[] {
+  if (on === undefined) return ['memory', 'disk'];
+  if (on === 'memory' || on === 'disk') return [on];
+  throw new Error(`--on is memory or disk, not ${on}`);
 }
 
 /** Runs with the logs on a file system of this kind, unless there is a wish or it cannot be had. */

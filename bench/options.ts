@@ -74,6 +74,8 @@ export interface Options {
   readonly sink: boolean;
   /** The sink writes what is produced to files, unchecked: the limit of storing. */
   readonly sinkStores: boolean;
+  /** Both kinds of sink stand beside the same rounds of the brokers. */
+  readonly bothSinks: boolean;
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly maxGb: number;
@@ -92,6 +94,8 @@ export interface Options {
   readonly acks: number;
   readonly rate: number;
   readonly logRoot: string | undefined;
+  /** `logRoot` is on a disk, and the results have that in their names. */
+  readonly isOnDisk: boolean;
   /** The logs lie on a file system in memory with large pages (memory-disk.ts). */
   readonly largePages: boolean;
   /** Added to both brokers' server.properties. */
@@ -100,6 +104,7 @@ export interface Options {
 }
 
 export const usage = `usage: npm run bench -- [options]            the suite: about twenty minutes
+       npm run bench -- figures [--help]     the figures of docs/performance.md, with warm brokers: about an hour
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
        npm run bench -- report [--help]      an HTML page of results
        npm run bench -- compare A B [--help] what is better, worse, or the same
@@ -113,10 +118,11 @@ ${Object.entries(axes)
   --rounds N          rounds of each broker, in turn (7; 5 for points of the short suite), after
   --first-rounds N    that are not counted (1, in the short suite 2; 4 before the first point), and
   --warm S            seconds of the load for each broker, and more until three rounds agree within 5 %, before rounds
-                      count (60 for workloads asked for by name and clusters; 0 in suites, and with --first-rounds)
+                      count (60 for what is asked for by name and clusters; 0 in suites, and with --first-rounds)
   --no-ours --no-peer --no-sink   leave one out
   --sink-stores       the sink writes what is produced to files, without looking at it, and sends what is fetched from
                       files: the limit of storing
+  --both-sinks        the plain sink and the one that stores, with a result for each
   --seconds S         length of a round (5, points 2; in the short suite 1.2 and 0.8), after a warm-up of
   --warm-up S         (2, points 0.7; in the short suite 0.4 and 0.3); a round ends early when --max-gb N (4) were counted
   --fresh-pages       produced records stay until the end of a round; otherwise the newest 32 MB of each partition do,
@@ -127,6 +133,7 @@ ${Object.entries(axes)
   --ballast-gb N      of memory used once and kept from going back to a virtual machine's host (12; 0 for none)
   --log-root DIR      where both brokers keep their logs (memory: for root a file system of its own with large pages,
                       else /dev/shm if there is one)
+  --disk DIR          the same for a directory on a disk; the results have "disk" behind their names
   --property k=v      for both brokers' server.properties; may be repeated
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
 `;
@@ -146,6 +153,7 @@ const flags = {
   peer: { type: 'boolean', default: true },
   sink: { type: 'boolean', default: true },
   'sink-stores': { type: 'boolean', default: false },
+  'both-sinks': { type: 'boolean', default: false },
   seconds: { type: 'string' },
   'warm-up': { type: 'string' },
   'max-gb': { type: 'string', default: '4' },
@@ -160,6 +168,7 @@ const flags = {
   acks: { type: 'string', default: String(usual.acks) },
   rate: { type: 'string', default: String(usual.rate) },
   'log-root': { type: 'string' },
+  disk: { type: 'string' },
   property: { type: 'string', multiple: true, default: [] },
   results: { type: 'string' },
 } satisfies ParseArgsConfig['options'];
@@ -173,7 +182,8 @@ export function readOptions(args: readonly string[], host: string): Options | nu
   });
   if (values.help) return null;
   const workloads = (values.workload ?? []).map(knownWorkload);
-  const isShort = !values.full && workloads.length === 0 && values.point.length === 0;
+  const isByName = workloads.length + values.point.length > 0;
+  const isShort = !values.full && !isByName;
   const times = (rounds: number, firstRounds: number, seconds: number, warmUpSeconds: number) => ({
     rounds: Number(values.rounds ?? rounds),
     firstRounds: Number(values['first-rounds'] ?? firstRounds),
@@ -188,14 +198,13 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     list: values.list,
     json: values.json,
     ...(isShort ? times(7, 2, 1.2, 0.4) : times(7, 1, 5, 2)),
-    warmSeconds: Number(
-      values.warm ?? (workloads.length > 0 && values['first-rounds'] === undefined ? usualWarmSeconds : 0),
-    ),
+    warmSeconds: Number(values.warm ?? (isByName && values['first-rounds'] === undefined ? usualWarmSeconds : 0)),
     pointTimes: isShort ? times(5, 4, 0.8, 0.3) : times(7, 4, 2, 0.7),
     ours: values.ours,
     peer: values.peer,
     sink: values.sink,
     sinkStores: values['sink-stores'],
+    bothSinks: values['both-sinks'],
     maxGb: Number(values['max-gb']),
     freshPages: values['fresh-pages'],
     ballastGb: Number(values['ballast-gb']),
@@ -207,7 +216,8 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     partitions: Number(values.partitions),
     acks: Number(values.acks),
     rate: Number(values.rate),
-    logRoot: values['log-root'],
+    logRoot: values.disk ?? values['log-root'],
+    isOnDisk: values.disk !== undefined,
     largePages: false,
     properties: readProperties(values.property),
     results: values.results ?? `results/${host}.jsonl`,
@@ -224,6 +234,9 @@ function checked(options: Options): Options {
     if (Number.isNaN(value)) throw new Error(`${name} is not a number`);
   }
   if (options.rounds < 1) throw new Error('there is at least one round');
+  if (options.bothSinks && (options.sinkStores || !options.sink)) {
+    throw new Error('--both-sinks goes neither with --sink-stores nor with --no-sink');
+  }
   return options;
 }
 

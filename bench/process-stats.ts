@@ -3,16 +3,23 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
 
-let ticksPerSecond = 0;
+let knownTicksPerSecond = 0;
+
+export function ticksPerSecond(): number {
+  knownTicksPerSecond ||= Number(spawnSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }).stdout) || 100;
+  return knownTicksPerSecond;
+}
+
+/** The fields of /proc/PID/stat from the third on. The second is the name in parentheses and may hold blanks. */
+export function statFields(pid: number): string[] {
+  const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  return text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
 
 /** User and system time of a process with all its threads. */
 export function cpuSeconds(pid: number): number {
-  if (ticksPerSecond === 0)
-    ticksPerSecond = Number(spawnSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }).stdout) || 100;
-  const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The second field is the name in parentheses and may hold blanks.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+  const fields = statFields(pid);
+  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond();
 }
 
 /** Resident memory of the whole process, now and at its highest. Pages of the log's files do not count: they are not mapped. */

@@ -14,6 +14,7 @@ export class Progress {
   private stepText = '';
   private doneSeconds = 0;
   private allSeconds = 0;
+  private planned: readonly { readonly name: string; readonly seconds: number }[] = [];
 
   constructor(screen: Screen, nowMs: () => number = () => performance.now()) {
     this.screen = screen;
@@ -24,6 +25,17 @@ export class Progress {
   /** What the whole run is thought to take. */
   expect(seconds: number): void {
     this.allSeconds = seconds;
+  }
+
+  /** The steps of the whole run, which `begin` then finds by their names. */
+  plan(steps: Progress['planned']): void {
+    this.planned = steps;
+    this.expect(allSecondsOf(steps));
+  }
+
+  begin(name: string): void {
+    const index = this.planned.findIndex((step) => step.name === name);
+    this.step(name, index, this.planned.length, allSecondsOf(this.planned.slice(0, index)));
   }
 
   /** A step begins: its name, its place among all, and what the steps before it were thought to take. */
@@ -65,6 +77,10 @@ export class Progress {
     const pace = this.doneSeconds > 0 ? goneSeconds / this.doneSeconds : 1;
     return `, about ${showSeconds(leftSeconds * pace)} left`;
   }
+}
+
+export function allSecondsOf(steps: readonly { readonly seconds: number }[]): number {
+  return steps.reduce((sum, { seconds }) => sum + seconds, 0);
 }
 
 export function showSeconds(seconds: number): string {

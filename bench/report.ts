@@ -9,8 +9,32 @@ import type { TargetName } from './target.ts';
 /** What a round measured, by the figure's name (with its unit). */
 export type Figures = Readonly<Record<string, number>>;
 
-export interface Measured {
-  readonly rounds: readonly { readonly target: TargetName; readonly figures: Figures }[];
+/** The turn of one side in a round. */
+export interface Round {
+  readonly target: TargetName;
+  readonly figures: Figures;
+}
+
+/** How a broker was warmed before its rounds counted. */
+export interface Warmth {
+  readonly seconds: number;
+  /** Its last three rounds agreed. */
+  readonly isSteady: boolean;
+  /** Its first contact with the load, right after its start. */
+  readonly cold: Figures;
+}
+
+export interface Rounds {
+  readonly rounds: readonly Round[];
+  /** Has no side where brokers were not warmed. */
+  readonly warmth?: Readonly<Partial<Record<TargetName, Warmth>>>;
+  /** Turns that do not count, because a broker stalled in their round. */
+  readonly stalled?: readonly (Round & { readonly round: number; readonly hasStalled: boolean })[];
+  /** Where both sinks were measured: the same rounds with the sink that stores. They are a result of their own. */
+  readonly withStoringSink?: readonly Round[];
+}
+
+export interface Measured extends Rounds {
   /** What else is worth keeping: connections, counters of the broker. */
   readonly details: object;
 }
@@ -54,7 +78,9 @@ export function lineOf(run: RunResult, options: Options, suite: string): object 
     ...run.details,
     summary,
     ratios,
+    warmth: run.warmth ?? {},
     rounds: run.rounds,
+    stalled: run.stalled,
   };
 }
 
@@ -66,16 +92,23 @@ export function record(line: object, results: string): void {
 export function tableOf(run: RunResult): string {
   const summary = summarise(run);
   const names = [...new Set(Object.values(summary).flatMap((figures) => Object.keys(figures)))];
-  const rows = [['', 'ours', 'peer', 'sink', 'to peer', 'to sink']];
+  const { ours: oursCold, peer: peerCold } = run.warmth ?? {};
+  const hasCold = (oursCold ?? peerCold) !== undefined;
+  const rows = [['', 'ours', 'peer', 'sink', 'to peer', 'to sink', ...(hasCold ? ['ours cold', 'peer cold'] : [])]];
   for (const name of names) {
     const [ours, peer, sink] = (['ours', 'peer', 'sink'] as const).map((target) => summary[target]?.[name]);
-    rows.push([name, cell(ours), cell(peer), cell(sink), times(ours, peer), times(ours, sink)]);
+    const cold = hasCold ? [oursCold, peerCold].map((side) => show(side?.cold[name] ?? Number.NaN)) : [];
+    rows.push([name, cell(ours), cell(peer), cell(sink), times(ours, peer), times(ours, sink), ...cold]);
   }
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
   const lines = rows.map((row) =>
     row.map((text, column) => (column === 0 ? text.padEnd(widths[0]) : text.padStart(widths[column]))).join('  '),
   );
-  return `\n${run.workload}\n${lines.join('\n')}\n`;
+  const stalled = (run.stalled ?? []).map(({ round, target, figures, hasStalled }) => {
+    const all = Object.entries(figures).map(([name, value]) => `${name} ${show(value)}`);
+    return `round ${round + 1} does not count, ${target}${hasStalled ? ' (stalled)' : ''}: ${all.join(', ')}`;
+  });
+  return `\n${run.workload}\n${[...lines, ...stalled].join('\n')}\n`;
 }
 
 function cell(figure: Spread | undefined): string {

@@ -1,8 +1,7 @@
 /** Rounds of a measurement, what is measured in turn. */
-import { show } from './figures.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
-import type { Figures, Measured } from './report.ts';
+import type { Figures, Round, Rounds, Warmth } from './report.ts';
 import type { TargetName } from './target.ts';
 
 /** Each of two goes first in every other round. */
@@ -33,21 +32,22 @@ export async function measuredRounds<T extends Measurable>(
   progress: Progress,
   measure: Measure<T>,
   beside: readonly T[] = [],
-): Promise<Measured['rounds']> {
-  await warmUp(all, times, progress, measure);
-  const measured: Measured['rounds'][number][] = [];
+): Promise<Rounds> {
+  const warmth = await warmUp(all, times, progress, measure);
+  const measured: Round[] = [];
   for (let round = 0; round < times.rounds; round++) {
     for (const one of [...inTurn(all, round), ...beside]) {
       progress.round(one.name, round, times.rounds);
       measured.push({ target: one.name, figures: await measure(one, round) });
     }
   }
-  return measured;
+  return { rounds: measured, warmth };
 }
 
 /**
  * The first rounds, and then, where `warmSeconds` is not 0, more of them until each broker has worked for so long and
- * its last rounds agree: a Java virtual machine compiles for a minute or more what has become hot.
+ * its last rounds agree: a Java virtual machine compiles for a minute or more what has become hot. A broker that is
+ * warm rests while the other goes on. The brokers must be fresh, because their first round is kept as first contact.
  */
 export async function warmUp<T extends Measurable>(
   all: readonly T[],
@@ -55,29 +55,31 @@ export async function warmUp<T extends Measurable>(
   progress: Progress,
   measure: Measure<T>,
   nowMs: () => number = () => performance.now(),
-): Promise<void> {
-  const courses = all.map((one) => ({ one, seconds: 0, speeds: [] as number[] }));
-  const isWarm = ({ seconds, speeds }: (typeof courses)[number]): boolean => {
-    if (seconds < warmSeconds) return false;
-    return agree(speeds.slice(-roundsThatAgree)) || seconds >= longestWarmUp * warmSeconds;
+): Promise<Partial<Record<TargetName, Warmth>>> {
+  const courses = all.map((one) => ({ one, seconds: 0, turns: [] as Figures[] }));
+  const needsMore = ({ seconds, turns }: (typeof courses)[number]): boolean => {
+    if (turns.length < firstRounds || seconds < warmSeconds) return true;
+    return !isSteady(turns) && seconds < longestWarmUp * warmSeconds;
   };
-  const isDone = (passed: number): boolean => passed >= firstRounds && (warmSeconds === 0 || courses.every(isWarm));
-  for (let passed = 0; !isDone(passed); passed++) {
-    for (const course of inTurn(courses, passed)) {
+  for (let passed = 0; courses.some(needsMore); passed++) {
+    for (const course of inTurn(courses, passed).filter(needsMore)) {
       progress.round(course.one.name, -1, rounds);
       const startedMs = nowMs();
-      const figures = await measure(course.one, -1 - passed);
+      course.turns.push(await measure(course.one, -1 - passed));
       course.seconds += (nowMs() - startedMs) / 1000;
-      course.speeds.push(Object.values(figures)[0]);
     }
   }
-  for (const { one, seconds, speeds } of courses) {
-    if (warmSeconds === 0 || agree(speeds.slice(-roundsThatAgree))) continue;
-    const last = speeds.slice(-roundsThatAgree).map(show).join(', ');
-    progress.note(`${one.name} is not steady after ${Math.round(seconds)} s of load; its last rounds: ${last}`);
-  }
+  if (warmSeconds === 0) return {};
+  return Object.fromEntries(courses.map(({ one, seconds, turns }) => [one.name, warmthOf(turns, seconds)]));
 }
 
-function agree(speeds: readonly number[]): boolean {
-  return speeds.length === roundsThatAgree && Math.max(...speeds) <= widestAgreement * Math.min(...speeds);
+/** `turns`: the rounds that warmed a broker. */
+export function warmthOf(turns: readonly Figures[], seconds: number): Warmth {
+  return { seconds, isSteady: isSteady(turns), cold: turns[0] };
+}
+
+/** By the first figure. */
+function isSteady(turns: readonly Figures[]): boolean {
+  const last = turns.slice(-roundsThatAgree).map((figures) => Object.values(figures)[0]);
+  return last.length === roundsThatAgree && Math.max(...last) <= widestAgreement * Math.min(...last);
 }

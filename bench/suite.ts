@@ -1,77 +1,41 @@
 /** Runs the steps of a plan, one after the other. What fails is told and passed over; the rest is measured all the same. */
-import { type Broker, startBrokers, stopBrokers } from './brokers.ts';
+import { holdMemory } from './ballast.ts';
 import { runCommits, runGroup } from './groups.ts';
 import { runJavaTool } from './java-tools.ts';
 import { runLatency } from './latency.ts';
 import { loadRounds } from './load-rounds.ts';
-import { basePoints, loadOf, type Point } from './matrix/points.ts';
+import type { Logbook } from './logbook.ts';
+import { loadOf, type Point } from './matrix/points.ts';
+import { refuseMemory } from './memory-disk.ts';
 import { runMicro } from './micro.ts';
 import type { Options, WorkloadName } from './options.ts';
-import { withUsedPages } from './pages.ts';
+import { logRoot } from './peer/node-properties.ts';
 import type { Step } from './plan.ts';
 import type { Progress } from './progress.ts';
-import type { Measured, RunResult } from './report.ts';
+import type { Measured } from './report.ts';
 import { runShare } from './share/share.ts';
+import { SharedBrokers } from './shared-brokers.ts';
 import { runStall } from './stall/stall.ts';
 import { runMemory, runStart } from './start.ts';
 import { runThroughput } from './throughput.ts';
 import { measureTransactions } from './transactions.ts';
 
-/** Answers how many steps failed. */
-export async function runSteps(
-  steps: readonly Step[],
-  progress: Progress,
-  done: (result: RunResult, options: Options) => void,
-): Promise<number> {
+export async function runSteps(steps: readonly Step[], logbook: Logbook): Promise<void> {
+  if (steps.length === 0) return;
+  const { progress } = logbook;
+  for (const { options } of steps) if (options.isOnDisk) refuseMemory(logRoot(options.logRoot));
+  const release = await holdMemory(logRoot(steps[0].options.logRoot), steps[0].options.ballastGb);
   const shared = new SharedBrokers();
-  let failures = 0;
-  let doneSeconds = 0;
-  progress.expect(steps.reduce((sum, { seconds }) => sum + seconds, 0));
   try {
-    for (const [index, step] of steps.entries()) {
-      progress.step(step.name, index, steps.length, doneSeconds);
-      try {
-        const measured = await runStep(step, shared, progress);
-        if (measured !== null) done({ workload: step.name, ...measured }, step.options);
-      } catch (error) {
-        failures++;
-        progress.note(`${step.name} failed: ${error instanceof Error ? error.message : String(error)}`);
-        await shared.stop();
-      }
-      doneSeconds += step.seconds;
+    for (const step of steps) {
+      progress.begin(step.name);
+      const isDone = await logbook.take(step.name, step.options, () => runStep(step, shared, progress));
+      if (!isDone) await shared.stop();
     }
   } finally {
     await shared.stop();
+    release();
     progress.clear();
-  }
-  return failures;
-}
-
-/** What is not counted before the first point, so that it finds the brokers as warm as the last. */
-const firstLoad = (options: Options): Options => ({
-  ...options,
-  rounds: 0,
-  warmSeconds: 0,
-  warmUpSeconds: options.seconds,
-});
-
-/** The brokers that the points of the matrix share: started for the first, stopped by whoever needs the machine. */
-class SharedBrokers {
-  private brokers: readonly Broker[] | null = null;
-
-  async get(options: Options, progress: Progress): Promise<readonly Broker[]> {
-    if (this.brokers === null) {
-      this.brokers = await startBrokers(withUsedPages(options));
-      for (const point of [basePoints.produce, { ...basePoints.produce, batch: '1' }])
-        await loadRounds(this.brokers, loadOf(point), firstLoad(options), progress);
-    }
-    return this.brokers;
-  }
-
-  async stop(): Promise<void> {
-    const brokers = this.brokers ?? [];
-    this.brokers = null;
-    await stopBrokers(brokers);
   }
 }
 
@@ -82,13 +46,9 @@ async function runStep(step: Step, shared: SharedBrokers, progress: Progress): P
 }
 
 async function runPoint(point: Point, options: Options, shared: SharedBrokers, progress: Progress): Promise<Measured> {
-  const rounds = await loadRounds(
-    await shared.get(options, progress),
-    loadOf(point),
-    { ...options, firstRounds: 0, warmSeconds: 0 },
-    progress,
-  );
-  return { rounds, details: { point } };
+  const brokers = await shared.nodes(options, progress);
+  const times = options.warmSeconds > 0 ? options : { ...options, firstRounds: 0 };
+  return { ...(await loadRounds(brokers, loadOf(point), times, progress)), details: { point } };
 }
 
 function runWorkload(workload: WorkloadName, options: Options, progress: Progress): Promise<Measured | null> {

@@ -5,7 +5,7 @@ import type { Options, WorkloadName } from './options.ts';
 import { withUsedPages } from './pages.ts';
 import type { Counters } from './peer/ours.ts';
 import type { Progress } from './progress.ts';
-import type { Measured } from './report.ts';
+import type { Measured, Rounds } from './report.ts';
 
 type Shape = Pick<Load, 'isFetch' | 'batch' | 'connections' | 'inFlight' | 'rate'> & Partial<Pick<Load, 'partitions'>>;
 
@@ -34,11 +34,11 @@ export async function runThroughput(workload: WorkloadName, options: Options, pr
   };
   const brokers = await startBrokers(load.isFetch ? options : withUsedPages(options));
   let counters: Counters | null = null;
-  let rounds: Measured['rounds'];
+  let measured: Rounds;
   try {
-    rounds = await loadRounds(brokers, load, options, progress);
+    measured = await loadRounds(brokers, load, options, progress);
   } finally {
     counters = await stopBrokers(brokers);
   }
-  return { rounds, details: { shape: load, counters } };
+  return { ...measured, details: { shape: load, counters } };
 }

@@ -27,10 +27,10 @@ export async function measureTransactions(
   const brokers = await startBrokers(options);
   try {
     const targets = brokers.map(({ target }) => target);
-    const rounds = await measuredRounds(targets, options, progress, (target, round) =>
+    const measured = await measuredRounds(targets, options, progress, (target, round) =>
       transactionRound(target, workload, `${workload}${round}`, options),
     );
-    return { rounds, details: { ...shapes[workload], producers: options.connections ?? usualProducers } };
+    return { ...measured, details: { ...shapes[workload], producers: options.connections ?? usualProducers } };
   } finally {
     await stopBrokers(brokers);
   }

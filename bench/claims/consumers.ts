@@ -8,7 +8,7 @@ import { runClient } from '../load/run-client.ts';
 import { fillTopic, type Topic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
-import type { Measured } from '../report.ts';
+import type { Rounds } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
 
 const partitions = 6;
@@ -22,7 +22,7 @@ export async function consumerRounds(
   count: number,
   options: Options,
   progress: Progress,
-): Promise<Measured['rounds']> {
+): Promise<Rounds> {
   const batch = await batchOf({ recordBytes: 100, batchBytes: 8192 }, 0);
   const topics = new Map<BenchCluster, Topic>();
   try {

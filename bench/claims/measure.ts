@@ -5,43 +5,43 @@ import { latencyRound } from '../latency.ts';
 import { type Load, loadRounds } from '../load-rounds.ts';
 import { loadOf, parsePoint } from '../matrix/points.ts';
 import type { Options } from '../options.ts';
+import { warmingSeconds } from '../plan.ts';
 import type { Progress } from '../progress.ts';
-import type { Figures, Measured } from '../report.ts';
+import type { Figures, Rounds } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
+import { namesOf, type SharedBrokers } from '../shared-brokers.ts';
 import type { Target } from '../target.ts';
 import { type TransactionWorkload, transactionRound } from '../transactions.ts';
 import { consumerRounds } from './consumers.ts';
 import { growthRound } from './growth.ts';
-import { namesOf, type Stage } from './stage.ts';
 import { streamsRound } from './streams.ts';
-
-type Rounds = Measured['rounds'];
 
 interface Measure {
   /** Seconds that one round of one broker takes besides its load. */
   readonly besideSeconds: number;
-  /** The number of counted rounds, if it differs from that of other claims. */
+  /** The number of rounds of a claim that starts or kills nodes. No load warms these. */
   readonly rounds?: number;
-  run(stage: Stage, options: Options, progress: Progress): Promise<Rounds>;
+  run(stage: SharedBrokers, options: Options, progress: Progress): Promise<Rounds>;
 }
 
 /** Requests a second, over all connections together. */
 const requestRate = 5000;
 
+/** An estimate, for the fresh brokers of one side. */
+const startSeconds = 5;
+
 function load(of: Load): Measure {
   const run: Measure['run'] = async (stage, options, progress) =>
-    loadRounds(await stage.nodes(), of, options, progress);
+    loadRounds(await stage.nodes(options, progress), of, options, progress);
   return { besideSeconds: 0.4, run };
 }
 
 function ofNode(measure: (target: Target, name: string, options: Options) => Promise<Figures>): Measure {
   const run: Measure['run'] = async (stage, options, progress) => {
-    const targets = (await stage.nodes()).map(({ target }) => target);
+    const targets = (await stage.nodes(options, progress)).map(({ target }) => target);
     // Each name is used only once, because deleting a topic may take a moment.
     const name = `claim${Date.now()}`;
-    return measuredRounds(targets, options, progress, (target, round) =>
-      measure(target, `${name}-${round + options.firstRounds}`, options),
-    );
+    return measuredRounds(targets, options, progress, (target, round) => measure(target, `${name}-${round}`, options));
   };
   return { besideSeconds: 1, run };
 }
@@ -69,8 +69,8 @@ function producers(count: number, replicas: number, acks: number): Measure {
   const produce = { shape, partitions: 6, replicas, acks, connections: 3 * count };
   const run: Measure['run'] = async (stage, options, progress) => {
     const name = `claim${Date.now()}`;
-    return measuredRounds(await stage.threeNodes(), options, progress, (cluster, round) =>
-      produceRound(cluster, produce, `${name}-${round + options.firstRounds}`, options),
+    return measuredRounds(await stage.threeNodes(options), options, progress, (cluster, round) =>
+      produceRound(cluster, produce, `${name}-${round}`, options),
     );
   };
   return { besideSeconds: 1.5, run };
@@ -78,7 +78,7 @@ function producers(count: number, replicas: number, acks: number): Measure {
 
 const consumers = (count: number): Measure => ({
   besideSeconds: 3,
-  run: async (stage, options, progress) => consumerRounds(await stage.threeNodes(), count, options, progress),
+  run: async (stage, options, progress) => consumerRounds(await stage.threeNodes(options), count, options, progress),
 });
 
 function killed(run: typeof controllerFailover): Measure {
@@ -87,10 +87,8 @@ function killed(run: typeof controllerFailover): Measure {
     rounds: 3,
     run: async (stage, options, progress) => {
       const name = `claim${Date.now()}`;
-      const clusters = await stage.threeNodes();
-      // These rounds need no warm-up.
-      const times = { rounds: options.rounds, firstRounds: 0 };
-      return measuredRounds(clusters, times, progress, (cluster, round) => run(cluster, `${name}-${round}`));
+      const clusters = await stage.threeNodes(options);
+      return measuredRounds(clusters, options, progress, (cluster, round) => run(cluster, `${name}-${round}`));
     },
   };
 }
@@ -101,8 +99,7 @@ const growth: Measure = {
   run: async (stage, options, progress) => {
     await stage.stop();
     const both = namesOf(options).map((name) => ({ name }));
-    const times = { rounds: options.rounds, firstRounds: 0 };
-    return measuredRounds(both, times, progress, ({ name }) => growthRound(name, options));
+    return measuredRounds(both, options, progress, ({ name }) => growthRound(name, options));
   },
 };
 
@@ -133,7 +130,12 @@ const measures: Readonly<Record<string, Measure>> = {
   growth,
 };
 
-export function measureClaim(name: string, stage: Stage, options: Options, progress: Progress): Promise<Rounds> {
+export function measureClaim(
+  name: string,
+  stage: SharedBrokers,
+  options: Options,
+  progress: Progress,
+): Promise<Rounds> {
   const measure = measures[name];
   return measure.run(stage, timesOf(measure, options), progress);
 }
@@ -141,12 +143,13 @@ export function measureClaim(name: string, stage: Stage, options: Options, progr
 /** An estimate. */
 export function secondsOf(name: string, options: Options): number {
   const measure = measures[name];
-  const { rounds, firstRounds } = timesOf(measure, options);
-  const isLoad = measure.rounds === undefined;
-  const loadSeconds = isLoad ? options.seconds + options.warmUpSeconds : 0;
-  return (rounds + (isLoad ? firstRounds : 0)) * namesOf(options).length * (loadSeconds + measure.besideSeconds);
+  const times = timesOf(measure, options);
+  const each = (measure.rounds === undefined ? options.seconds + options.warmUpSeconds : 0) + measure.besideSeconds;
+  const starting = times.warmSeconds > 0 ? startSeconds : 0;
+  return namesOf(options).length * (starting + warmingSeconds(times, each) + times.rounds * each);
 }
 
-function timesOf({ rounds = Number.POSITIVE_INFINITY }: Measure, options: Options): Options {
-  return { ...options, rounds: Math.min(rounds, options.rounds) };
+function timesOf({ rounds }: Measure, options: Options): Options {
+  if (rounds === undefined) return options;
+  return { ...options, rounds: Math.min(rounds, options.rounds), firstRounds: 0, warmSeconds: 0 };
 }

@@ -1,11 +1,11 @@
 /** The claims as a Markdown table. */
-import type { Run } from '../../tools/figures/runs.ts';
+import { firstContact, isCold, type Run } from '../../tools/figures/runs.ts';
 import { ratio, type Spread, show, unitOf } from '../figures.ts';
 import { type Claim, type ClaimRow, claims, workloadOf } from './rows.ts';
 
 const head = [
-  '| claim | Millrace | Apache Kafka | to Apache Kafka | the same on a disk | published |',
-  '| --- | ---: | ---: | ---: | ---: | --- |',
+  '| claim | Millrace | Apache Kafka | to Apache Kafka | the same on a disk | published | first contact |',
+  '| --- | ---: | ---: | ---: | ---: | --- | ---: |',
 ];
 
 /** Returns null if no claim was measured. `runs`: the newest run of each workload. */
@@ -27,8 +27,9 @@ function lineOf(claim: Claim, { figure, label }: ClaimRow, isFirst: boolean, run
   const [inMemory, onDisk] = [false, true].map((isOnDisk) => runs.get(workloadOf(claim, isOnDisk)));
   const { ours, peer } = inMemory?.summary ?? {};
   const published = isFirst ? (claim.published ?? '') : '';
+  const first = inMemory === undefined ? null : firstContact(inMemory, figure);
   const cells = [cell(ours?.[figure]), cell(peer?.[figure]), times(inMemory, figure), times(onDisk, figure)];
-  return `| ${[`${label}, ${unitOf(figure)}`, ...cells, published].join(' | ')} |`;
+  return `| ${[`${label}, ${unitOf(figure)}`, ...cells, published, first === null ? '' : `${show(first)}×`].join(' | ')} |`;
 }
 
 function cell(spread: Spread | undefined): string {
@@ -38,7 +39,8 @@ function cell(spread: Spread | undefined): string {
 function times(run: Run | undefined, figure: string): string {
   const [ours, peer] = [run?.summary.ours?.[figure], run?.summary.peer?.[figure]];
   if (ours === undefined || peer === undefined) return '';
-  return `**${show(ratio(ours, peer).median)}×**${(run?.doubts ?? []).length > 0 ? ' †' : ''}`;
+  const text = `${show(ratio(ours, peer).median)}×`;
+  return `${isCold(run!) ? `${text} cold` : `**${text}**`}${(run?.doubts ?? []).length > 0 ? ' †' : ''}`;
 }
 
 function doubtsOf(run: Run | undefined): string[] {

@@ -23,9 +23,16 @@ export class BenchCluster {
   readonly nodes: readonly PreparedNode[];
   readonly client: ClusterClient;
   private readonly directory: string;
+  private readonly javaMemory: readonly string[];
   private readonly byNode = new Map<number, Target>();
 
-  private constructor(name: 'ours' | 'peer', directory: string, nodes: readonly PreparedNode[]) {
+  private constructor(
+    name: 'ours' | 'peer',
+    directory: string,
+    nodes: readonly PreparedNode[],
+    javaMemory: readonly string[],
+  ) {
+    this.javaMemory = javaMemory;
     this.name = name;
     this.nodes = nodes;
     this.directory = directory;
@@ -35,7 +42,7 @@ export class BenchCluster {
   /** Leaves out the nodes that join `later`. */
   static async start(
     name: 'ours' | 'peer',
-    options: Pick<Options, 'logRoot' | 'properties'>,
+    options: Pick<Options, 'logRoot' | 'properties'> & { readonly javaMemory?: readonly string[] },
     shape: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
     later: readonly number[] = [],
   ): Promise<BenchCluster> {
@@ -54,7 +61,7 @@ export class BenchCluster {
       asked: { ...shape, basePort: await freeRange(portsWanted) },
       overrides: Object.entries(properties),
     });
-    const cluster = new BenchCluster(name, directory, nodes);
+    const cluster = new BenchCluster(name, directory, nodes, options.javaMemory ?? heap);
     try {
       const first = nodes.filter(({ nodeId }) => !later.includes(nodeId));
       await Promise.all(first.map(({ nodeId }) => cluster.startNode(nodeId)));
@@ -98,7 +105,15 @@ export class BenchCluster {
     if (this.name === 'ours') return { command: process.execPath, args: [entry, file] };
     const log = `${directory}.log4j2.properties`;
     writeFileSync(log, quietLog);
-    const args = [...heap, ...flags, `-Dlog4j2.configurationFile=${log}`, '-cp', classpath(), 'kafka.Kafka', file];
+    const args = [
+      ...this.javaMemory,
+      ...flags,
+      `-Dlog4j2.configurationFile=${log}`,
+      '-cp',
+      classpath(),
+      'kafka.Kafka',
+      file,
+    ];
     return { command: 'java', args };
   }
 }

@@ -1,13 +1,14 @@
 /** `npm run bench -- cluster`: three nodes of ours and three of the peer, in turn. */
 import { hostname } from 'node:os';
 import { exitOnSignals } from '../children.ts';
+import { Logbook } from '../logbook.ts';
 import { withMemoryDisk } from '../memory-disk.ts';
 import { type Options, readOptions, usualWarmSeconds } from '../options.ts';
-import { unusual } from '../plan.ts';
-import { Progress } from '../progress.ts';
-import { type Figures, lineOf, type RunResult, record, tableOf } from '../report.ts';
+import { brokersOf, listOf, type Planned, unusual, warmingSeconds } from '../plan.ts';
+import type { Figures } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
-import { BenchCluster } from './cluster.ts';
+import { SharedBrokers } from '../shared-brokers.ts';
+import type { BenchCluster } from './cluster.ts';
 import { catchUp, controllerFailover, leaderFailover } from './failover.ts';
 import { inFlight, latencyRound, memoryRound, produceRound, usualConnections } from './load.ts';
 
@@ -53,49 +54,53 @@ export async function clusterCommand(args: readonly string[]): Promise<void> {
     process.stdout.write(usage);
     return;
   }
-  const names = Object.keys(workloads).filter((name) => name.includes(asked.only));
-  if (asked.list) {
-    process.stdout.write(names.map((name) => `${name}\n`).join(''));
-    return;
-  }
-  if (names.length === 0) throw new Error(`nothing has ${asked.only} in its name\n${usage}`);
-  exitOnSignals();
-  await withMemoryDisk(asked, (options) => runAll(names, options));
+  await withMemoryDisk(asked, async (options) => {
+    const steps = clusterSteps(options);
+    if (options.list) return void process.stdout.write(listOf(steps));
+    if (steps.length === 0) throw new Error(`nothing has ${options.only} in its name\n${usage}`);
+    exitOnSignals();
+    const logbook = new Logbook();
+    logbook.progress.plan(steps);
+    await runClusters(steps, logbook);
+    logbook.close();
+  });
 }
 
-async function runAll(names: readonly string[], options: Options): Promise<void> {
-  const progress = new Progress(process.stderr);
-  const suite = new Date().toISOString();
-  const clusters: BenchCluster[] = [];
+export interface ClusterStep extends Planned {
+  readonly workload: string;
+}
+
+/** Estimates, in seconds. */
+const startSeconds = 12;
+const besideLoadSeconds = 1.5;
+const otherRoundSeconds = 12;
+
+export function clusterSteps(asked: Options): ClusterStep[] {
+  const chosen = Object.keys(workloads).filter((name) => name.includes(asked.only));
+  return chosen.map((workload) => {
+    const options = isLoad(workload) ? asked : { ...asked, warmSeconds: 0 };
+    const each = isLoad(workload) ? options.seconds + options.warmUpSeconds + besideLoadSeconds : otherRoundSeconds;
+    const seconds = brokersOf(options) * (startSeconds + warmingSeconds(options, each) + options.rounds * each);
+    return { workload, name: [workload, ...unusual(options)].join(' '), options, seconds };
+  });
+}
+
+export async function runClusters(steps: readonly ClusterStep[], logbook: Logbook): Promise<void> {
+  const { progress } = logbook;
+  const shared = new SharedBrokers();
+  const details = { shape: { connections: usualConnections, inFlight, replicas: 3 } };
   try {
-    for (const name of ['ours', 'peer'] as const) {
-      if (options[name]) clusters.push(await BenchCluster.start(name, options));
-    }
-    for (const [index, workload] of names.entries()) {
-      progress.step(workload, index, names.length, 0);
-      const rounds = await roundsOf(workload, clusters, options, progress);
-      const details = { shape: { connections: usualConnections, inFlight, replicas: 3 } };
-      const result: RunResult = { workload: [workload, ...unusual(options)].join(' '), rounds, details };
-      const line = lineOf(result, options, suite);
-      record(line, options.results);
-      progress.clear();
-      process.stdout.write(options.json ? `${JSON.stringify(line)}\n` : tableOf(result));
+    for (const { workload, name, options } of steps) {
+      progress.begin(name);
+      const round = (cluster: BenchCluster, number: number): Promise<Figures> =>
+        workloads[workload](cluster, `${workload.replaceAll(/[^a-z0-9]/g, '-')}-${number}`, options);
+      const isDone = await logbook.take(name, options, async () => {
+        return { ...(await measuredRounds(await shared.threeNodes(options), options, progress, round)), details };
+      });
+      if (!isDone) await shared.stop();
     }
   } finally {
     progress.clear();
-    for (const cluster of clusters) await cluster.stop();
+    await shared.stop();
   }
-}
-
-function roundsOf(
-  workload: string,
-  clusters: readonly BenchCluster[],
-  options: Options,
-  progress: Progress,
-): Promise<RunResult['rounds']> {
-  const run = workloads[workload];
-  const times = isLoad(workload) ? options : { ...options, warmSeconds: 0 };
-  return measuredRounds(clusters, times, progress, (cluster, round) =>
-    run(cluster, `${workload.replaceAll(/[^a-z0-9]/g, '-')}-${round}`, options),
-  );
 }

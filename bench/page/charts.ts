@@ -1,5 +1,5 @@
 /** Which charts a set of results makes: one a group of workloads, one a sweep of the load matrix along an axis. */
-import type { Run, Target } from '../../tools/figures/runs.ts';
+import { isCold, type Run, type Target } from '../../tools/figures/runs.ts';
 import { claims, workloadOf } from '../claims/rows.ts';
 import { ratio, show, unitOf } from '../figures.ts';
 import { type Axis, axes, axisNames, basePoints, type Kind, type Point, pointName } from '../matrix/points.ts';
@@ -131,9 +131,10 @@ function categoryOf(run: Run, figure: string, label: string, among = targets): C
   return bars.length === 0 ? null : { label, unit: unitOf(figure), note: noteOf(run, figure), bars };
 }
 
-function noteOf({ summary }: Run, figure: string): string {
-  const [ours, peer] = [summary.ours?.[figure], summary.peer?.[figure]];
-  return ours === undefined || peer === undefined ? '' : `${show(ratio(ours, peer).median)}× ${targetNames.peer}`;
+function noteOf(run: Run, figure: string): string {
+  const [ours, peer] = [run.summary.ours?.[figure], run.summary.peer?.[figure]];
+  if (ours === undefined || peer === undefined) return '';
+  return `${show(ratio(ours, peer).median)}× ${targetNames.peer}${isCold(run) ? ' (cold)' : ''}`;
 }
 
 /** For each point with neighbours along an axis, all points of that line. */

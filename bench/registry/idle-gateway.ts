@@ -32,11 +32,11 @@ export async function measureIdleGateway(options: Options, progress: Progress): 
       const broker = await startBroker('ours', withUsedPages(options), { 'millrace.http.listeners': listener });
       nodes.push({ figure, broker });
     }
-    const once = { ...options, rounds: 1, firstRounds: 0, sink: false };
+    const once = { ...options, rounds: 1, firstRounds: 0, warmSeconds: 0, sink: false };
     for (let round = -options.firstRounds; round < options.rounds; round++) {
       const figures: Record<string, number> = {};
       for (const { figure, broker } of inTurn(nodes, round)) {
-        const [measured] = await loadRounds([broker], load, once, progress);
+        const [measured] = (await loadRounds([broker], load, once, progress)).rounds;
         figures[figure] = measured.figures['MB/s'];
       }
       if (round >= 0) rounds.push({ target: 'ours', figures });

@@ -62,7 +62,7 @@ export async function measureManySchemas(options: Options, progress: Progress): 
   try {
     await using client = await connect({ bootstrap });
     await storeSchemas(client);
-    return { rounds: await measuredRounds([broker.target], options, progress, measure), details: {} };
+    return { ...(await measuredRounds([broker.target], options, progress, measure)), details: {} };
   } finally {
     await stopBrokers([broker]);
   }
@@ -93,7 +93,7 @@ export async function measureManyTopics(options: Options, progress: Progress): P
     }
     using http = new HttpClient(port);
     await http.served('/subjects');
-    return { rounds: await measuredRounds([broker.target], options, progress, measure), details: {} };
+    return { ...(await measuredRounds([broker.target], options, progress, measure)), details: {} };
   } finally {
     await stopBrokers([broker]);
   }

@@ -70,7 +70,7 @@ export async function measureLookUps(options: Options, progress: Progress): Prom
       ...(await repeat('by id', options, (index) => client.ask(`/schemas/ids/${index + 1}`))),
       ...(await repeat('latest', options, (index) => client.ask(`/subjects/subject-${index}/versions/latest`))),
     });
-    return { rounds: await measuredRounds([broker.target], options, progress, measure), details: {} };
+    return { ...(await measuredRounds([broker.target], options, progress, measure)), details: {} };
   } finally {
     await stopBrokers([broker]);
   }

@@ -12,6 +12,7 @@ import { cpuSeconds } from '../process-stats.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
+import { namesOf } from '../shared-brokers.ts';
 import type { Target } from '../target.ts';
 import { writeSecureFiles } from './node-files.ts';
 
@@ -41,8 +42,7 @@ export async function measureTls(options: Options, progress: Progress): Promise<
   const certificates = new TrialCertificates();
   const input = join(certificates.directory, 'records');
   writeFileSync(input, `${'x'.repeat(recordBytes - 1)}\n`.repeat(records));
-  const names = (['ours', 'peer'] as const).filter((name) => options[name]);
-  const nodes = await Promise.all(names.map((name) => start(name, options, certificates)));
+  const nodes = await Promise.all(namesOf(options).map((name) => start(name, options, certificates)));
 
   async function step(node: Node, args: readonly string[]): Promise<[seconds: number, cpu: number]> {
     const connection = ['-b', `localhost:${node.securePort}`, '-X', 'security.protocol=SSL'];
@@ -67,7 +67,7 @@ export async function measureTls(options: Options, progress: Progress): Promise<
   }
 
   try {
-    return { rounds: await measuredRounds(nodes, options, progress, measure), details: {} };
+    return { ...(await measuredRounds(nodes, options, progress, measure)), details: {} };
   } finally {
     for (const { target } of nodes) await target.stop();
     rmSync(certificates.directory, { recursive: true, force: true });

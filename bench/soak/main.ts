@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { exitOnSignals } from '../children.ts';
 import { readProperties } from '../options.ts';
+import { runMain } from '../run-main.ts';
 import { leastBeats } from './level.ts';
 import { judge, saverOf } from './outcome.ts';
 import { RealStage } from './real-stage.ts';
@@ -17,13 +18,7 @@ const usage = `usage: npm run soak -- [options]
   --property k=v   for the nodes' server.properties; may be repeated
 `;
 
-try {
-  await main();
-} catch (error) {
-  if (!(error instanceof Error)) throw error;
-  process.stderr.write(`${error.message}\n`);
-  process.exit(2);
-}
+await runMain(main);
 
 async function main(): Promise<void> {
   const { values } = parseArgs({

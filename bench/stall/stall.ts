@@ -16,7 +16,8 @@ import type { Options } from '../options.ts';
 import type { NodeFiles } from '../peer/node-properties.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
-import { inTurn } from '../rounds.ts';
+import { type Measurable, measuredRounds } from '../rounds.ts';
+import { namesOf } from '../shared-brokers.ts';
 
 const stallMs = 500;
 const everyMs = 2000;
@@ -32,7 +33,6 @@ const shape = { recordBytes: 100, records: 10 };
 /** Requests a second of each connection. */
 const sound = { connections: 4, threads: 2, inFlight: 5, rate: 250 };
 const stalling = { connections: 2, threads: 1, inFlight: 5, rate: 50 };
-const groups = ['stall-a', 'stall-b', 'stall-c', 'stall-d'];
 const beatEveryMs = 100;
 
 const switchOf = (files: NodeFiles): string => join(files.directory, 'stall-switch');
@@ -48,27 +48,30 @@ function surroundings(files: NodeFiles): Readonly<Record<string, string>> {
   };
 }
 
-export async function runStall(options: Options, progress: Progress): Promise<Measured> {
-  const rounds: Measured['rounds'][number][] = [];
-  const names = (['ours', 'peer'] as const).filter((name) => options[name]);
-  for (let round = 0; round < stallRounds(options); round++) {
-    for (const name of inTurn(names, round)) {
-      progress.round(name, round, stallRounds(options));
-      const properties = { 'group.initial.rebalance.delay.ms': '0', 'offsets.topic.num.partitions': '8' };
-      const broker = await startBroker(name, options, properties, { logDirectories: 2, env: surroundings });
-      try {
-        rounds.push({ target: name, figures: await stallRound(broker, options) });
-      } finally {
-        await broker.target.stop();
-      }
-    }
-  }
-  return { rounds, details: { stallMs, everyMs, sound, stalling } };
+interface Side extends Measurable {
+  readonly broker: Broker;
+  readonly topics: readonly [Topic[], Topic[]];
 }
 
-async function stallRound(broker: Broker, options: Options): Promise<Figures> {
+export async function runStall(options: Options, progress: Progress): Promise<Measured> {
+  const properties = { 'group.initial.rebalance.delay.ms': '0', 'offsets.topic.num.partitions': '8' };
+  await using ends = new AsyncDisposableStack();
+  const sides: Side[] = [];
+  for (const name of namesOf(options)) {
+    const broker = await startBroker(name, options, properties, { logDirectories: 2, env: surroundings });
+    ends.defer(async () => void (await broker.target.stop()));
+    sides.push({ name, broker, topics: await topicsByDirectory(broker) });
+  }
+  const times = { rounds: stallRounds(options), firstRounds: 0, warmSeconds: options.warmSeconds };
+  const measured = await measuredRounds(sides, times, progress, (side, round) => stallRound(side, round, options));
+  return { ...measured, details: { stallMs, everyMs, sound, stalling } };
+}
+
+async function stallRound({ broker, topics }: Side, round: number, options: Options): Promise<Figures> {
   const { target, files } = broker;
-  const [first, second] = await topicsByDirectory(broker);
+  const [first, second] = topics;
+  // Their members do not leave, so each round has groups of its own.
+  const groups = ['a', 'b', 'c', 'd'].map((letter) => `stall${round}-${letter}`);
   await untilCoordinated(target.port, first[0], groups);
   const [soundFrames, stallingFrames] = [
     await framesOf(first, sound.connections, options),

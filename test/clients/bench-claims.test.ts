@@ -17,7 +17,7 @@ test('two claims give a table, a page and result lines', async (t) => {
   const directory = tempDirFor(t);
   const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));
   const { code, stdout, stderr } = await claims(
-    ...['--only', 'transactions', '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1'],
+    ...['--only', 'transactions', '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1', '--warm', '0'],
     ...['--on', 'memory', '--memory', directory, '--ballast-gb', '0', '--results', results, '--out', page],
   );
   assert.equal(code, 0, stderr);
@@ -35,7 +35,7 @@ test('the list has every claim with its time, and a wrong name gives one line an
   const { code, stdout } = await claims('--list');
   assert.equal(code, 0);
   assert.match(stdout, /^growth +\d+ (s|min) /m);
-  assert.match(stdout, /^all +\d+ min$/m);
+  assert.match(stdout, /^all +(\d+ h )?\d+ min$/m);
   for (const args of [
     ['--only', 'nothing'],
     ['--on', 'paper'],

@@ -1,17 +1,27 @@
 /** The few lines of figures on the first page, in each of its languages. */
 import { ratio } from '../../bench/figures.ts';
 import { manyPartitions, noResults } from './render.ts';
-import { isWarm, newestRuns, type Run } from './runs.ts';
+import { isCold, newestRuns, type Run } from './runs.ts';
 
 export type Language = 'english' | 'chinese';
 type Texts = Readonly<Record<Language, string>>;
 
-/** Ratios to Apache Kafka, shown where there is one. */
+/** Ratios to Apache Kafka, shown where there is one. What holds for every load comes first, and then throughput. */
 const headlines: readonly (readonly [workload: string, figure: string, texts: Texts])[] = [
   [
     'produce-64k',
     'broker CPU s/GB',
     { english: 'the processor time for each GB', chinese: '处理每 GB 数据所用的 CPU 时间' },
+  ],
+  ['memory', 'after load MB', { english: 'the memory after load', chinese: '负载过后的内存占用' }],
+  ['start', 'warm ms', { english: 'the time of a start', chinese: '启动时间' }],
+  [
+    'latency',
+    'p99 us',
+    {
+      english: 'the time from producer to consumer, 99th percentile',
+      chinese: '从生产者到消费者的延迟（第 99 百分位）',
+    },
   ],
   ['produce-64k', 'MB/s', { english: 'the throughput with batches of 64 KB', chinese: '批次大小为 64 KB 时的吞吐量' }],
   ['produce-1m', 'MB/s', { english: 'the throughput with batches of 1 MB', chinese: '批次大小为 1 MB 时的吞吐量' }],
@@ -25,16 +35,6 @@ const headlines: readonly (readonly [workload: string, figure: string, texts: Te
     'MB/s',
     { english: 'the throughput of three nodes with three replicas', chinese: '三节点、三副本时的吞吐量' },
   ],
-  [
-    'latency',
-    'p99 us',
-    {
-      english: 'the time from producer to consumer, 99th percentile',
-      chinese: '从生产者到消费者的延迟（第 99 百分位）',
-    },
-  ],
-  ['start', 'warm ms', { english: 'the time of a start', chinese: '启动时间' }],
-  ['memory', 'after load MB', { english: 'the memory after load', chinese: '负载过后的内存占用' }],
 ];
 
 /** Where Apache Kafka's own clients take most of the machine: `1.0 to 1.2 ×`, from all that was measured. */
@@ -89,12 +89,9 @@ export function renderHeadlines(runs: readonly Run[], language: Language = 'engl
   return lines.length === 0 ? noResults : lines.map((line) => `- ${line}`).join('\n');
 }
 
-/** Here no load comes before the figure, or it does not depend on what the virtual machine has compiled. */
-const needNoWarmth = new Set(['start', 'memory']);
-
-/** Null for what was measured beside a fresh Java process: that says little about a broker that runs for days. */
+/** Null for what was measured beside a cold Apache Kafka. */
 function ratioTo(run: Run | undefined, figure: string): number | null {
-  if (run === undefined || !(isWarm(run) || needNoWarmth.has(run.workload))) return null;
+  if (run === undefined || isCold(run)) return null;
   const [ours, peer] = [run.summary.ours?.[figure], run.summary.peer?.[figure]];
   return ours === undefined || peer === undefined ? null : ratio(ours, peer).median;
 }

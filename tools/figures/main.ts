@@ -1,10 +1,13 @@
-/** The figures of docs/performance.md and the first pages from results/. Run it to write them; with --check it only tells whether that is needed. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** The figures and charts of the docs and of the first pages from results/. Run it to write them; with --check it only tells whether that is needed. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryRoot } from '../source-files.ts';
+import { readSource, repositoryRoot } from '../source-files.ts';
 import { renderHeadlines } from './headlines.ts';
+import { renderOverview, renderProvenance, renderWeakSpots } from './overview.ts';
+import { overviewChart } from './overview-charts.ts';
 import { renderFigures } from './render.ts';
 import { type Run, readRuns } from './runs.ts';
+import { renderSoaks } from './soaks.ts';
 
 interface Part {
   readonly page: string;
@@ -13,8 +16,13 @@ interface Part {
   readonly render: (runs: readonly Run[]) => string;
 }
 
-export const parts: readonly Part[] = [
-  { page: 'docs/performance.md', marker: 'figures', render: renderFigures },
+const parts: readonly Part[] = [
+  { page: 'docs/performance.md', marker: 'weak spots', render: renderWeakSpots },
+  { page: 'docs/performance.md', marker: 'figures', render: renderOverview },
+  { page: 'docs/performance.md', marker: 'soaks', render: () => renderSoaks('linked') },
+  { page: 'docs/performance.md', marker: 'provenance', render: renderProvenance },
+  { page: 'docs/all-figures.md', marker: 'figures', render: renderFigures },
+  { page: 'docs/all-figures.md', marker: 'soaks', render: () => renderSoaks('shown') },
   { page: 'README.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'english') },
   { page: 'README.zh-CN.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'chinese') },
 ];
@@ -28,16 +36,24 @@ export function withFigures(text: string, marker: string, figures: string): stri
   return `${text.slice(0, from + begin.length)}\n${figures}\n${text.slice(to)}`;
 }
 
-if (import.meta.main) {
-  const runs = readRuns();
+/** What each page and chart is to hold, by its path in the repository. */
+export function freshFiles(runs: readonly Run[]): Map<string, string> {
+  const files = new Map<string, string>();
   for (const { page, marker, render } of parts) {
-    const path = join(repositoryRoot, page);
-    const text = readFileSync(path, 'utf8');
-    const fresh = withFigures(text, marker, render(runs));
+    files.set(page, withFigures(files.get(page) ?? readSource(page), marker, render(runs)));
+  }
+  for (const kind of ['costs', 'throughput'] as const)
+    files.set(`docs/pictures/${kind}.svg`, overviewChart(kind, runs));
+  return files;
+}
+
+if (import.meta.main) {
+  for (const [file, fresh] of freshFiles(readRuns())) {
+    const path = join(repositoryRoot, file);
     if (!process.argv.includes('--check')) {
       writeFileSync(path, fresh);
-    } else if (text !== fresh) {
-      console.error(`the figures in ${page} are not those of results/: run \`node tools/figures/main.ts\``);
+    } else if (!existsSync(path) || readFileSync(path, 'utf8') !== fresh) {
+      console.error(`the figures in ${file} are not those of results/: run \`node tools/figures/main.ts\``);
       process.exitCode = 1;
     }
   }

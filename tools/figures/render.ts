@@ -1,6 +1,7 @@
 import { renderClaims } from '../../bench/claims/table.ts';
 import { ratio, type Spread, show } from '../../bench/figures.ts';
-import { isWarm, newestRuns, type Run, roundsOf } from './runs.ts';
+import { fixedRate, highestRate } from './overview-rows.ts';
+import { firstContact, isCold, isWarm, machineOf, newestRuns, type Run, roundsOf } from './runs.ts';
 
 /** A row of the table: a figure of a workload. */
 interface Row {
@@ -13,6 +14,16 @@ const row = (workload: string, figure: string, label: string): Row => ({ workloa
 
 export const manyPartitions = 'partitions n=2000000';
 
+const openMessagingRows = (suffix: string, where: string): Row[] => [
+  row(highestRate + suffix, 'records/s', `OpenMessaging${where}, highest rate of 1 KB records, records/s`),
+  row(highestRate + suffix, 'broker CPU s/GB', 'the same, CPU seconds of the broker a GB'),
+  row(fixedRate + suffix, 'records/s', `OpenMessaging${where}, asked for 50,000 records a second, records/s`),
+  row(fixedRate + suffix, 'publish p99 ms', 'the same, until a record is acknowledged, 99th percentile, ms'),
+  row(fixedRate + suffix, 'p50 ms', 'the same, end to end, median, ms'),
+  row(fixedRate + suffix, 'p99 ms', 'the same, 99th percentile, ms'),
+  row(fixedRate + suffix, 'p99.9 ms', 'the same, 99.9th percentile, ms'),
+];
+
 const rows: readonly Row[] = [
   row('produce-64k', 'MB/s', 'produce, 64 KB batches of 100-byte records, 4 connections × 10 in flight, MB/s'),
   row('produce-64k', 'broker CPU s/GB', 'the same, CPU seconds of the broker a GB'),
@@ -22,6 +33,9 @@ const rows: readonly Row[] = [
   row('produce batch=64k codec=lz4', 'records/s', '64 KB batches, lz4, records/s'),
   row('produce batch=64k codec=zstd', 'records/s', '64 KB batches, zstd, records/s'),
   row('produce-1m', 'MB/s', 'produce, 1 MB batches of 1,000-byte records, MB/s'),
+  row('produce-1m', 'p99 us', 'the same, 99th percentile, µs'),
+  row('produce-1m disk', 'MB/s', '1 MB batches on a disk, MB/s'),
+  row('produce-1m disk', 'p99 us', 'the same, 99th percentile, µs'),
   row('produce-10', 'records/s', 'produce, ten records a request, records/s'),
   row('produce-1', 'requests/s', 'produce, one record a request, 4 connections × 5 in flight, requests/s'),
   row('fetch', 'MB/s', 'fetch, 1 MB a partition, 2 connections, MB/s'),
@@ -29,6 +43,8 @@ const rows: readonly Row[] = [
   row('fetch sink=stores', 'MB/s', 'fetch beside a sink that sends from files, MB/s'),
   row('java-produce', 'records/s', "Apache Kafka's ProducerPerformance, 100-byte records, records/s"),
   row('java-fetch', 'records/s', "Apache Kafka's ConsumerPerformance, 100-byte records, records/s"),
+  ...openMessagingRows('', ''),
+  ...openMessagingRows(' disk', ' on a disk'),
   row('latency', 'p50 us', 'end to end at a fixed rate, median, µs'),
   row('latency', 'p99 us', 'end to end at a fixed rate, 99th percentile, µs'),
   row('latency', 'p99.9 us', 'end to end at a fixed rate, 99.9th percentile, µs'),
@@ -108,13 +124,13 @@ const rows: readonly Row[] = [
 ];
 
 const head = [
-  '| workload | Millrace | Apache Kafka | sink | to Apache Kafka | to the sink |',
-  '| --- | ---: | ---: | ---: | ---: | ---: |',
+  '| workload | Millrace | Apache Kafka | sink | to Apache Kafka | to the sink | cold, to Apache Kafka |',
+  '| --- | ---: | ---: | ---: | ---: | ---: | ---: |',
 ];
 
 export const noResults = 'No results yet: run `npm run bench`, then `node tools/figures/main.ts`.';
 
-/** The table of docs/performance.md, from the lines of results/. */
+/** The table of docs/all-figures.md, from the lines of results/. */
 export function renderFigures(runs: readonly Run[]): string {
   const newest = newestRuns(runs);
   const shown = rows.filter(({ workload, figure }) => newest.get(workload)?.summary.ours?.[figure] !== undefined);
@@ -133,9 +149,16 @@ export function renderFigures(runs: readonly Run[]): string {
   ].join('\n');
 }
 
-function tableRow({ figure, label }: Row, { summary }: Run): string {
-  const [ours, peer, sink] = (['ours', 'peer', 'sink'] as const).map((target) => summary[target]?.[figure]);
-  const cells = [label, cell(ours), cell(peer), cell(sink), times(ours, peer), percent(ours, sink)];
+function tableRow({ figure, label }: Row, run: Run): string {
+  const [ours, peer, sink] = (['ours', 'peer', 'sink'] as const).map((target) => run.summary[target]?.[figure]);
+  const times = ours === undefined || peer === undefined ? null : ratio(ours, peer).median;
+  const [fair, cold] = isCold(run) ? [null, times] : [times, firstContact(run, figure)];
+  const ratios = [
+    fair === null ? '' : `**${show(fair)}×**`,
+    percent(ours, sink),
+    cold === null ? '' : `${show(cold)}×`,
+  ];
+  const cells = [label, cell(ours), cell(peer), cell(sink), ...ratios];
   return `| ${cells.join(' | ')} |`;
 }
 
@@ -145,25 +168,20 @@ function cell(spread: Spread | undefined): string {
   return `${show(spread.median)} (${show(spread.low)}–${show(spread.high)})`;
 }
 
-function times(ours: Spread | undefined, other: Spread | undefined): string {
-  return ours === undefined || other === undefined ? '' : `**${show(ratio(ours, other).median)}×**`;
-}
-
 function percent(ours: Spread | undefined, other: Spread | undefined): string {
   return ours === undefined || other === undefined ? '' : `${show(100 * ratio(ours, other).median)} %`;
 }
 
 function sourceLine(run: Run): string {
-  const { machine } = run;
-  const memoryGb = Math.round(machine.memoryMb / 1024);
   const rounds = roundsOf(run);
   const parts = [
     `${rounds} ${rounds === 1 ? 'round' : 'rounds'}${isWarm(run) ? ', brokers warm' : ''}`,
     run.at.slice(0, 10),
     `commit ${run.commit}${run.dirty ? ' with changes' : ''}`,
-    `${machine.cpu} × ${machine.cores}, ${memoryGb} GB, ${machine.system}, Node ${machine.node}`,
+    machineOf(run),
     ...(run.workload.startsWith('produce') && run.flags?.freshPages === false ? ['pages used again'] : []),
     ...copied(run),
+    ...(run.doubts ?? []),
   ];
   return `- ${run.workload}: ${parts.join('; ')}.`;
 }

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Spread } from '../../bench/figures.ts';
 import type { Point } from '../../bench/matrix/points.ts';
+import type { Rounds } from '../../bench/report.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 export type Target = 'ours' | 'peer' | 'sink';
@@ -22,6 +23,9 @@ export interface Run {
   readonly rate?: number;
   /** `freshPages`: false where brokers kept little of what was produced, so that pages were used again. */
   readonly flags?: { readonly seconds?: number; readonly freshPages?: boolean; readonly warmSeconds?: number };
+  /** Older lines lack it: there `flags.warmSeconds` tells whether brokers were warm. */
+  readonly warmth?: Rounds['warmth'];
+  readonly stalled?: Rounds['stalled'];
   /** Signs of a bad measurement. */
   readonly doubts?: readonly string[];
   /** Where in the load matrix it was measured. */
@@ -44,8 +48,27 @@ export function parseRuns(text: string): Run[] {
 }
 
 /** Whether each broker was warm before rounds counted. */
-export function isWarm({ flags }: Run): boolean {
-  return (flags?.warmSeconds ?? 0) > 0;
+export function isWarm({ flags, warmth }: Run): boolean {
+  return warmth === undefined ? (flags?.warmSeconds ?? 0) > 0 : Object.keys(warmth).length > 0;
+}
+
+/** Starts, memory and the time-outs of a fail-over do not depend on what a Java virtual machine has compiled. */
+const needsNoWarmth = /^(start|memory|cluster-memory|cluster-failover|claim (controller|leader)-killed)( |$)/;
+
+/** Whether it was measured beside a fresh Java process: that says little about a broker that runs for days. */
+export function isCold(run: Run): boolean {
+  return run.summary.peer !== undefined && !isWarm(run) && !needsNoWarmth.test(run.workload);
+}
+
+/** The ratio to Apache Kafka in the first round after a start, if that was recorded. */
+export function firstContact({ warmth }: Run, figure: string): number | null {
+  const times = (warmth?.ours?.cold[figure] ?? Number.NaN) / (warmth?.peer?.cold[figure] ?? Number.NaN);
+  return Number.isFinite(times) ? times : null;
+}
+
+export function machineOf({ machine }: Run): string {
+  const memoryGb = Math.round(machine.memoryMb / 1024);
+  return `${machine.cpu} × ${machine.cores}, ${memoryGb} GB, ${machine.system}, Node ${machine.node}`;
 }
 
 /**
@@ -73,6 +96,7 @@ export function roundsOf(run: Run): number {
 }
 
 function isBetter(run: Run, known: Run): boolean {
-  const worth = (one: Run): number => 2 * Number(isWarm(one)) + Number(roundsOf(one) >= roundsOfAFigure);
+  const taken = (one: Run): number => roundsOf(one) + new Set(one.stalled?.map(({ round }) => round)).size;
+  const worth = (one: Run): number => 2 * Number(isWarm(one)) + Number(taken(one) >= roundsOfAFigure);
   return worth(run) === worth(known) ? run.at >= known.at : worth(run) > worth(known);
 }

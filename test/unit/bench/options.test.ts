@@ -57,5 +57,6 @@ test('brokers are warmed for workloads asked for by name, unless the first round
   assert.equal(read('--workload', 'fetch').warmSeconds, 60);
   assert.equal(read('--workload', 'fetch', '--first-rounds', '1').warmSeconds, 0);
   assert.equal(read('--workload', 'fetch', '--warm', '5').warmSeconds, 5);
+  assert.equal(read('--point', 'codec=lz4').warmSeconds, 60);
   assert.equal(read('--full').warmSeconds, 0);
 });

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { longWorkloads, readOptions, workloadNames } from '../../../bench/options.ts';
+import { pagePlanOf } from '../../../bench/page-figures.ts';
 import { planOf } from '../../../bench/plan.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const plan = (...args: string[]) => planOf(readOptions(args, 'host')!);
 const namesOf = (...args: string[]) => plan(...args).map(({ name }) => name);
@@ -42,4 +46,21 @@ test('points have seven rounds like workloads, and shorter ones', () => {
   const [workload, point] = plan('--workload', 'fetch', '--point', 'acks=1');
   assert.deepEqual([workload.options.rounds, point.options.rounds], [7, 7]);
   assert.ok(workload.seconds > point.seconds);
+});
+
+test('figures are chosen by name, and an interrupted run goes on with what has no recent warm result', (t) => {
+  const results = join(tempDirFor(t), 'results.jsonl');
+  const line = (workload: string, at: string, warmSeconds: number): string =>
+    `${JSON.stringify({ workload, at, flags: { warmSeconds }, summary: { ours: {}, peer: {} } })}\n`;
+  const [today, yesterday] = ['2026-01-02T10:00Z', '2026-01-01T10:00Z'];
+  writeFileSync(results, line('fetch', today, 60) + line('latency', today, 0) + line('produce-1', yesterday, 60));
+  const chosen = (...args: string[]): string[] =>
+    pagePlanOf(['--results', results, ...args], Date.parse('2026-01-02T11:00Z'))!.nodes.map(({ name }) => name);
+  assert.deepEqual(chosen('produce-1m disk', 'commits'), ['produce-1m disk', 'commits']);
+  assert.deepEqual(
+    chosen('--go-on'),
+    chosen().filter((name) => name !== 'fetch'),
+  );
+  assert.ok(chosen('--rest').every((name) => !chosen().includes(name)));
+  assert.throws(() => chosen('nothing'), /there is no figure nothing/);
 });

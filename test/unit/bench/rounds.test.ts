@@ -8,13 +8,11 @@ const both = [{ name: 'ours' }, { name: 'peer' }] as const;
 /** Rounds of ten seconds, whose speeds are `speeds` and then the last of them. */
 async function warm(speeds: Readonly<Record<'ours' | 'peer', readonly number[]>>, warmSeconds: number) {
   let nowMs = 0;
-  const written: string[] = [];
-  const screen = { write: (text: string) => written.push(text) };
   const rounds = { ours: 0, peer: 0 };
-  await warmUp(
+  const warmth = await warmUp(
     both,
     { rounds: 1, firstRounds: 1, warmSeconds },
-    new Progress(screen),
+    new Progress({ write: () => true }),
     async ({ name }) => {
       nowMs += 10_000;
       const of = speeds[name];
@@ -22,21 +20,24 @@ async function warm(speeds: Readonly<Record<'ours' | 'peer', readonly number[]>>
     },
     () => nowMs,
   );
-  assert.equal(rounds.ours, rounds.peer);
-  return { rounds: rounds.peer, said: written.join('') };
+  return { rounds, warmth };
 }
 
-test('brokers work for a while, and until three rounds of each agree', async () => {
-  assert.equal((await warm({ ours: [5], peer: [5] }, 0)).rounds, 1);
-  assert.equal((await warm({ ours: [5], peer: [5] }, 60)).rounds, 6);
-  assert.deepEqual(await warm({ ours: [5], peer: [1, 2, 3, 4, 5, 6, 7, 7.1, 7.2] }, 60), { rounds: 9, said: '' });
+test('a broker works for a while and until three of its rounds agree, and then rests', async () => {
+  assert.deepEqual(await warm({ ours: [5], peer: [5] }, 0), { rounds: { ours: 1, peer: 1 }, warmth: {} });
+  assert.deepEqual(await warm({ ours: [5], peer: [1, 2, 3, 4, 5, 6, 7, 7.1, 7.2] }, 60), {
+    rounds: { ours: 6, peer: 9 },
+    warmth: {
+      ours: { seconds: 60, isSteady: true, cold: { 'MB/s': 5 } },
+      peer: { seconds: 90, isSteady: true, cold: { 'MB/s': 1 } },
+    },
+  });
 });
 
-test('a broker that stays unsteady is measured all the same, and named', async () => {
+test('a broker that stays unsteady is measured all the same, and recorded so', async () => {
   const swinging = Array.from({ length: 100 }, (_, round) => (round % 2 === 0 ? 10 : 20));
-  const { rounds, said } = await warm({ ours: [5], peer: swinging }, 60);
-  assert.equal(rounds, 18);
-  assert.equal(said, 'peer is not steady after 180 s of load; its last rounds: 20, 10, 20\n');
+  const { warmth } = await warm({ ours: [5], peer: swinging }, 60);
+  assert.deepEqual(warmth.peer, { seconds: 180, isSteady: false, cold: { 'MB/s': 10 } });
 });
 
 test('rounds that count have numbers from 0, and those before them other ones', async () => {
@@ -48,7 +49,7 @@ test('rounds that count have numbers from 0, and those before them other ones', 
   });
   assert.deepEqual(numbers, [-1, -2, -3, 0, 1]);
   assert.deepEqual(
-    measured.map(({ figures }) => figures['MB/s']),
+    measured.rounds.map(({ figures }) => figures['MB/s']),
     [0, 1],
   );
 });

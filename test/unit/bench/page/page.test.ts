@@ -145,7 +145,7 @@ test('points make a chart for each axis on which they have neighbours, in the or
 test('a category says how ours compares with the peer, and what took one round has no quartiles', () => {
   const one = run('produce-64k', 'MB/s');
   const [group] = groupsOf(byName(one));
-  assert.equal(group.chart.categories[0].note, '2× Apache Kafka');
+  assert.equal(group.chart.categories[0].note, '2× Apache Kafka (cold)');
   assert.match(barChart(group.chart).text, />200 \(180–240\)</);
   const single = { ...spread(200), rounds: 1 };
   const [alone] = groupsOf(byName({ ...one, summary: { ours: { 'MB/s': single } } }));

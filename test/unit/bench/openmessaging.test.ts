@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { figuresOf, periodOf } from '../../../bench/openmessaging/reports.ts';
+
+test("the benchmark's line for ten seconds gives the rate and the publish latency, not the delay behind it", () => {
+  const line =
+    'INFO Pub rate  5012.5 msg/s /  4.9 MB/s | Pub err     0.0 err/s | Cons rate  5011.0 msg/s /  4.9 MB/s | Backlog:  0.0 K | ' +
+    'Pub Latency (ms) avg:  2.1 - 50%:  1.4 - 99%: 17.3 - 99.9%: 40.0 - Max: 52.0 | Pub Delay Latency (us) avg: 80.0 - 50%: 60.0 - 99%: 900.0';
+  assert.deepEqual(periodOf(line), { 'records/s': 5012.5, 'publish p99 ms': 17.3 });
+  assert.equal(periodOf('INFO ----- Aggregated Pub Latency (ms) avg:  2.1 - 50%:  1.4'), null);
+});
+
+test('a report gives mean rates and processor time for a GB; one with errors gives nothing', () => {
+  const report = {
+    ...{ messageSize: 1000, publishRate: [900, 1100], consumeRate: [800, 1000], publishErrorRate: [0, 0] },
+    ...{ aggregatedPublishLatency99pct: 5, aggregatedEndToEndLatency50pct: 2 },
+    ...{ aggregatedEndToEndLatency99pct: 7, aggregatedEndToEndLatency999pct: 9 },
+  };
+  assert.deepEqual(Object.values(figuresOf(report, 0.1)), [1000, 900, 5, 2, 7, 9, 100]);
+  assert.throws(() => figuresOf({ ...report, publishErrorRate: [0, 3] }, 0.1), /1\.5 errors a second/);
+});

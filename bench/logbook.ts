@@ -60,7 +60,7 @@ export function trustIn(runs: readonly Run[]): string {
   const cold = runs.filter(isCold).length;
   const signs = 'other programs, stolen time, unsteady brokers, stalls or a wide spread';
   return [
-    `How far to trust this run: ${runs.length - doubted.length} of ${runs.length} results show no sign of ${signs}.`,
+    `How far to trust this run: ${doubted.length} of ${runs.length} results show signs of ${signs}.`,
     ...doubted.map(({ workload, doubts }) => `- ${workload}: ${doubts!.join('; ')}.`),
     ...(cold === 0
       ? []

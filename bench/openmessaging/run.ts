@@ -81,8 +81,11 @@ export async function runTrial(
       marks.push({ atMs: performance.now(), cpu: cluster.targets.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0) });
     }
   });
-  await once(child, 'close');
-  if (!existsSync(report)) throw new Error(`the benchmark wrote no result:\n${output().slice(-3000)}`);
+  // Threads of its clients can keep it alive after it has written its result.
+  const isWritten = (): boolean => existsSync(report) && readFileSync(report, 'utf8').endsWith('\n}');
+  const looking = setInterval(() => isWritten() && child.kill('SIGKILL'), 500);
+  await once(child, 'close').finally(() => clearInterval(looking));
+  if (!isWritten()) throw new Error(`the benchmark wrote no result:\n${output().slice(-3000)}`);
   const [first, last] = [marks[0], marks.at(-1)!];
   const busyCores = (1000 * (last.cpu - first.cpu)) / (last.atMs - first.atMs);
   const warmth = warming.length === 0 ? null : warmthOf(warming, trial.warmMinutes * 60);

@@ -63,5 +63,5 @@ test('the end of a run names its doubts and its cold comparisons', () => {
     { workload: 'latency', summary, warmth: { peer: {} }, doubts: ['one', 'two'] },
   ];
   const said = trustIn(parseRuns(lines.map((line) => JSON.stringify(line)).join('\n')));
-  assert.match(said, /: 2 of 3 results show no sign.*\n- latency: one; two\.\nApache Kafka was cold in 1 of them/);
+  assert.match(said, /: 1 of 3 results show signs.*\n- latency: one; two\.\nApache Kafka was cold in 1 of them/);
 });

@@ -6,6 +6,8 @@ import { graceMs, type TierParts } from './tier-parts.ts';
 
 /** A segment is written again when this many records follow it, and this many more for each segment that lives. */
 const slack = { records: 1000, perSegment: 8 } as const;
+/** Fewer records than the slack are deleted only this seldom. Kept for ever, each might hold a segment and its files. */
+const fewRecordsMs = 180_000;
 /** One round writes at most this many segments of a partition again. */
 const repeatsAtOnce = 1000;
 
@@ -26,9 +28,11 @@ export class Trimmer {
   private planned = new Map<number, number>();
   private readonly deleted = new Map<number, number>();
   private trimmedMs = Number.NEGATIVE_INFINITY;
+  private fewDeletedMs: number;
 
   constructor(parts: TierParts) {
     this.parts = parts;
+    this.fewDeletedMs = parts.clock.monotonicMs();
   }
 
   /** `ledPartitions`: those of the topic that this node leads. */
@@ -37,13 +41,15 @@ export class Trimmer {
     if (clock.monotonicMs() - this.trimmedMs < graceMs(this.parts)) return;
     this.trimmedMs = clock.monotonicMs();
     this.measure();
+    const takesFew = this.trimmedMs - this.fewDeletedMs >= fewRecordsMs;
+    if (takesFew) this.fewDeletedMs = this.trimmedMs;
     const earlier = this.planned;
     this.planned = new Map(
       ledPartitions.map((home) => [home, this.usage.get(home)?.firstNeededOffset ?? metadata.position(home)]),
     );
     for (const [home, neededOffset] of [...this.planned]) {
       const offset = Math.min(neededOffset, earlier.get(home) ?? 0);
-      if (offset < (this.deleted.get(home) ?? 0) + slack.records) continue;
+      if (offset < (this.deleted.get(home) ?? 0) + (takesFew ? 1 : slack.records)) continue;
       await topic.deleteBefore(home, offset);
       this.deleted.set(home, offset);
     }

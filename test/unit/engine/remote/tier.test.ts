@@ -289,6 +289,16 @@ test('a record that is no event is skipped and reported', async () => {
   assert.match(world.tier.report().problems[0].message, /offset 2 of __remote_log_metadata-0 was skipped/);
 });
 
+test('a few records that are not needed are deleted too, after some minutes', async () => {
+  const world = await worldWith(0);
+  const gone = encodeRemoteEvent({ ...(await worldWith(1)).segments[0], partition: 1, kind: 'partition', state: 2 });
+  await world.topic.append(0, [gone, gone, gone]);
+  await world.run(20);
+  assert.equal(world.topic.partitions[0].values.length, 3);
+  await world.run(200);
+  assert.deepEqual(world.topic.partitions[0], { startOffset: 3, values: [] });
+});
+
 test('the topic stays small although one segment never expires, and a new broker finds that segment', async () => {
   const world = await worldWith(1);
   const [old] = world.segments;

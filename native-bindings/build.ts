@@ -48,7 +48,10 @@ function digestOf(name: string): string {
   const sum = createHash('sha256').update(JSON.stringify([zigVersion, flags, targets]));
   for (const header of ['node_api.h', 'node_api_types.h', 'js_native_api.h', 'js_native_api_types.h'])
     sum.update(readFileSync(join(headers(), header)));
-  sum.update(readFileSync(join(import.meta.dirname, `${name}.c`)));
+  const source = readFileSync(join(import.meta.dirname, `${name}.c`));
+  sum.update(source);
+  for (const [, header] of source.toString().matchAll(/^#include "(.+)"/gm))
+    sum.update(readFileSync(join(import.meta.dirname, header)));
   for (const folder of Object.keys(targets)) {
     const product = join(products, folder, `${name}.node`);
     sum.update(existsSync(product) ? readFileSync(product) : 'none');

@@ -18,6 +18,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "addon.h"
+
 struct task {
   int (*run)(struct task *);
   napi_async_work work;
@@ -207,14 +209,6 @@ static void complete(napi_env env, napi_status status, void *data) {
   release(task);
 }
 
-static char *take_text(napi_env env, napi_value text) {
-  size_t length;
-  if (napi_get_value_string_utf8(env, text, NULL, 0, &length) != napi_ok) return NULL;
-  char *taken = malloc(length + 1);
-  if (taken != NULL) napi_get_value_string_utf8(env, text, taken, length + 1, &length);
-  return taken;
-}
-
 static char *take_bytes(napi_env env, napi_value view, size_t *length) {
   void *bytes;
   if (napi_get_typedarray_info(env, view, NULL, length, &bytes, NULL, NULL) != napi_ok) return NULL;
@@ -231,7 +225,7 @@ struct function {
 
 /* name(path, [bytes, syncsDirectory]): returns a promise of the outcome */
 static napi_value call(napi_env env, napi_callback_info info) {
-  napi_value given[3], name, promise;
+  napi_value given[3], name;
   size_t count = 3;
   struct function *function;
   struct task *task = calloc(1, sizeof *task);
@@ -247,15 +241,11 @@ static napi_value call(napi_env env, napi_callback_info info) {
       napi_create_string_utf8(env, function->name, NAPI_AUTO_LENGTH, &name) != napi_ok ||
       napi_create_async_work(env, NULL, name, execute, complete, task, &task->work) != napi_ok) {
     release(task);
-    napi_throw_type_error(env, NULL, "a path is missing, or the bytes that go there");
-    return NULL;
+    return refuse(env, "a path is missing, or the bytes that go there");
   }
-  if (napi_create_promise(env, &task->answer, &promise) == napi_ok && napi_queue_async_work(env, task->work) == napi_ok)
-    return promise;
-  napi_delete_async_work(env, task->work);
-  release(task);
-  napi_throw_error(env, NULL, "libuv's pool takes nothing");
-  return NULL;
+  napi_value promise = queue_work(env, task->work, &task->answer);
+  if (promise == NULL) release(task);
+  return promise;
 }
 
 static struct function functions[] = {
@@ -267,12 +257,7 @@ static struct function functions[] = {
 };
 
 NAPI_MODULE_INIT() {
-  for (size_t index = 0; index < sizeof functions / sizeof *functions; index++) {
-    struct function *function = &functions[index];
-    napi_value made;
-    if (napi_create_function(env, function->name, NAPI_AUTO_LENGTH, call, function, &made) != napi_ok ||
-        napi_set_named_property(env, exports, function->name, made) != napi_ok)
-      return NULL;
-  }
+  for (size_t index = 0; index < sizeof functions / sizeof *functions; index++)
+    if (!export_function(env, exports, functions[index].name, call, &functions[index])) return NULL;
   return exports;
 }

@@ -9,10 +9,11 @@
 #include <fcntl.h>
 #include <node_api.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+
+#include "addon.h"
 
 enum { TMPFS = 0x01021994 };
 /* An append to the file has to wait as long as one call lasts: a third of a microsecond for each page. */
@@ -117,13 +118,7 @@ static struct allocator *start_allocator(napi_env env) {
   napi_unref_threadsafe_function(env, allocator->tell);
   pthread_mutex_init(&allocator->lock, NULL);
   pthread_cond_init(&allocator->changed, NULL);
-  sigset_t all, before;
-  sigfillset(&all);
-  /* Signals are handled by Node's threads. */
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  int failure = pthread_create(&allocator->thread, NULL, serve, allocator);
-  pthread_sigmask(SIG_SETMASK, &before, NULL);
-  if (failure != 0) {
+  if (start_thread(&allocator->thread, serve, allocator) != 0) {
     napi_release_threadsafe_function(allocator->tell, napi_tsfn_abort);
     free(allocator);
     return NULL;
@@ -170,8 +165,5 @@ static napi_value call_preallocate(napi_env env, napi_callback_info info) {
 }
 
 NAPI_MODULE_INIT() {
-  napi_value function;
-  int is_whole = napi_create_function(env, "preallocate", NAPI_AUTO_LENGTH, call_preallocate, NULL, &function) == napi_ok &&
-                 napi_set_named_property(env, exports, "preallocate", function) == napi_ok;
-  return is_whole ? exports : NULL;
+  return export_function(env, exports, "preallocate", call_preallocate, NULL) ? exports : NULL;
 }

@@ -16,6 +16,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "addon.h"
+
 /* What stands before the name and the bytes of each entry, in the order of this machine. */
 struct entry_head {
   double size;
@@ -131,17 +133,9 @@ static void complete(napi_env env, napi_status status, void *data) {
   release(task);
 }
 
-static char *take_text(napi_env env, napi_value text) {
-  size_t length;
-  if (napi_get_value_string_utf8(env, text, NULL, 0, &length) != napi_ok) return NULL;
-  char *taken = malloc(length + 1);
-  if (taken != NULL) napi_get_value_string_utf8(env, text, taken, length + 1, &length);
-  return taken;
-}
-
 /* readDirectory(path, longestBytes, mostBytes): returns a promise of an ArrayBuffer, or of the number of an error */
 static napi_value read_directory(napi_env env, napi_callback_info info) {
-  napi_value given[3], name, promise;
+  napi_value given[3], name;
   size_t count = 3;
   struct task *task = calloc(1, sizeof *task);
   if (task == NULL) return NULL;
@@ -152,21 +146,13 @@ static napi_value read_directory(napi_env env, napi_callback_info info) {
       napi_create_string_utf8(env, "readDirectory", NAPI_AUTO_LENGTH, &name) != napi_ok ||
       napi_create_async_work(env, NULL, name, execute, complete, task, &task->work) != napi_ok) {
     release(task);
-    napi_throw_type_error(env, NULL, "a path and two limits are needed");
-    return NULL;
+    return refuse(env, "a path and two limits are needed");
   }
-  if (napi_create_promise(env, &task->answer, &promise) == napi_ok && napi_queue_async_work(env, task->work) == napi_ok)
-    return promise;
-  napi_delete_async_work(env, task->work);
-  release(task);
-  napi_throw_error(env, NULL, "libuv's pool takes nothing");
-  return NULL;
+  napi_value promise = queue_work(env, task->work, &task->answer);
+  if (promise == NULL) release(task);
+  return promise;
 }
 
 NAPI_MODULE_INIT() {
-  napi_value made;
-  if (napi_create_function(env, "readDirectory", NAPI_AUTO_LENGTH, read_directory, NULL, &made) != napi_ok ||
-      napi_set_named_property(env, exports, "readDirectory", made) != napi_ok)
-    return NULL;
-  return exports;
+  return export_function(env, exports, "readDirectory", read_directory, NULL) ? exports : NULL;
 }

@@ -20,6 +20,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "addon.h"
+
 extern size_t uv_handle_size(int type);
 extern const char *uv_handle_type_name(int type);
 extern int uv_poll_init(struct uv_loop_s *loop, void *handle, int fd);
@@ -114,16 +116,6 @@ static void set_watched(Sockets *s, int slot, int is_watched) {
   s->watched += is_watched ? 1 : -1;
   if (s->watched == 0) uv_unref(s->poll);
   else uv_ref(s->poll);
-}
-
-static napi_value number(napi_env env, int64_t given) {
-  napi_value value;
-  return napi_create_int64(env, given, &value) == napi_ok ? value : NULL;
-}
-
-static napi_value refuse(napi_env env, const char *message) {
-  napi_throw_type_error(env, NULL, message);
-  return NULL;
 }
 
 /* open(events, happened): false if this Node is not as expected. To be called once in each thread. */
@@ -328,17 +320,10 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
 }
 
 NAPI_MODULE_INIT() {
-  const struct {
-    const char *name;
-    napi_callback call;
-  } functions[] = {{"open", call_open},   {"add", call_add},           {"watch", call_watch},
-                   {"read", call_read},   {"write", call_write},       {"sendFile", call_send_file},
-                   {"descriptor", call_descriptor}, {"shutDown", call_shut_down}, {"close", call_close}};
-  for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
-    napi_value function;
-    if (napi_create_function(env, functions[i].name, NAPI_AUTO_LENGTH, functions[i].call, NULL, &function) != napi_ok ||
-        napi_set_named_property(env, exports, functions[i].name, function) != napi_ok)
-      return NULL;
-  }
-  return exports;
+  const Export functions[] = {
+      {"open", call_open}, {"add", call_add}, {"watch", call_watch}, {"read", call_read},
+      {"write", call_write}, {"sendFile", call_send_file}, {"descriptor", call_descriptor}, {"shutDown", call_shut_down},
+      {"close", call_close},
+  };
+  return export_functions(env, exports, functions, sizeof functions / sizeof *functions) ? exports : NULL;
 }

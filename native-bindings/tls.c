@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "addon.h"
+
 typedef struct ssl_st SSL;
 typedef struct ssl_ctx_st SSL_CTX;
 typedef struct bio_st BIO;
@@ -80,16 +82,6 @@ typedef struct {
   char reason[160];
 } Tls;
 
-static napi_value number(napi_env env, int64_t given) {
-  napi_value value;
-  return napi_create_int64(env, given, &value) == napi_ok ? value : NULL;
-}
-
-static napi_value refuse(napi_env env, const char *message) {
-  napi_throw_type_error(env, NULL, message);
-  return NULL;
-}
-
 static void release(napi_env env, void *data, void *hint) {
   (void)env;
   (void)hint;
@@ -140,15 +132,6 @@ static void release_context(napi_env env, void *context, void *hint) {
   SSL_CTX_free(context);
 }
 
-/* A text of the caller, to be freed; NULL if it is none */
-static char *text(napi_env env, napi_value given) {
-  size_t length;
-  if (napi_get_value_string_utf8(env, given, NULL, 0, &length) != napi_ok) return NULL;
-  char *copy = malloc(length + 1);
-  if (copy != NULL) napi_get_value_string_utf8(env, given, copy, length + 1, &length);
-  return copy;
-}
-
 /* The certificates of a PEM text: the server's own with its chain, or those that clients' certificates must lead to */
 static int add_certificates(SSL_CTX *context, const char *pem, int are_trusted) {
   BIO *bio = BIO_new_mem_buf(pem, -1);
@@ -194,7 +177,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
   int is_good = OPENSSL_version_major != NULL && OPENSSL_version_major() == 3 && SSL_CTX_new != NULL &&
                 SSL_get1_peer_certificate != NULL && SSL_set_default_read_buffer_len != NULL &&
                 SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
-  for (int i = 0; i < 5; i++) is_good &= (texts[i] = text(env, given[i])) != NULL;
+  for (int i = 0; i < 5; i++) is_good &= (texts[i] = take_text(env, given[i])) != NULL;
   SSL_CTX *context = is_good ? SSL_CTX_new(TLS_server_method()) : NULL;
   if (context != NULL) {
     ERR_clear_error();
@@ -410,19 +393,12 @@ static napi_value call_reason(napi_env env, napi_callback_info info) {
 }
 
 NAPI_MODULE_INIT() {
-  const struct {
-    const char *name;
-    napi_callback call;
-  } functions[] = {{"context", call_context},       {"accept", call_accept},           {"handshake", call_handshake},
-                   {"read", call_read},             {"write", call_write},             {"hasPending", call_has_pending},
-                   {"certificate", call_certificate}, {"shutDown", call_shut_down},    {"close", call_close},
-                   {"reason", call_reason}};
-  for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
-    napi_value function;
-    if (napi_create_function(env, functions[i].name, NAPI_AUTO_LENGTH, functions[i].call, NULL, &function) != napi_ok ||
-        napi_set_named_property(env, exports, functions[i].name, function) != napi_ok)
-      return NULL;
-  }
+  const Export functions[] = {
+      {"context", call_context}, {"accept", call_accept}, {"handshake", call_handshake}, {"read", call_read},
+      {"write", call_write}, {"hasPending", call_has_pending}, {"certificate", call_certificate}, {"shutDown", call_shut_down},
+      {"close", call_close}, {"reason", call_reason},
+  };
+  if (!export_functions(env, exports, functions, sizeof functions / sizeof *functions)) return NULL;
   Tls *tls = calloc(1, sizeof *tls);
   if (tls == NULL || napi_set_instance_data(env, tls, release, NULL) != napi_ok) return NULL;
   return exports;

@@ -10,13 +10,14 @@
 #include <linux/futex.h>
 #include <node_api.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "addon.h"
 
 enum { RESTING, ASKED, DONE, ENDING };
 /* Columns of the table that JavaScript shares with the thread; each row is a write. */
@@ -169,13 +170,7 @@ static napi_value call_open(napi_env env, napi_callback_info info) {
   struct writer *writer = calloc(1, sizeof *writer);
   if (writer == NULL) return NULL;
   writer->holds = 1;
-  sigset_t all, before;
-  sigfillset(&all);
-  /* Signals are handled by Node's threads. */
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  int failure = pthread_create(&writer->thread, NULL, serve, writer);
-  pthread_sigmask(SIG_SETMASK, &before, NULL);
-  if (failure != 0) {
+  if (start_thread(&writer->thread, serve, writer) != 0) {
     free(writer);
     return NULL;
   }
@@ -260,15 +255,8 @@ static napi_value call_finish(napi_env env, napi_callback_info info) {
 }
 
 NAPI_MODULE_INIT() {
-  const struct {
-    const char *name;
-    napi_callback call;
-  } functions[] = {{"writeNow", call_write_now}, {"open", call_open}, {"write", call_write}, {"finish", call_finish}};
-  for (size_t index = 0; index < sizeof functions / sizeof *functions; index++) {
-    napi_value function;
-    if (napi_create_function(env, functions[index].name, NAPI_AUTO_LENGTH, functions[index].call, NULL, &function) != napi_ok ||
-        napi_set_named_property(env, exports, functions[index].name, function) != napi_ok)
-      return NULL;
-  }
-  return exports;
+  const Export functions[] = {
+      {"writeNow", call_write_now}, {"open", call_open}, {"write", call_write}, {"finish", call_finish},
+  };
+  return export_functions(env, exports, functions, sizeof functions / sizeof *functions) ? exports : NULL;
 }

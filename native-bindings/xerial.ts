@@ -3,6 +3,7 @@
  * each after its length. Several streams may follow each other. Without the header the bytes are one raw block.
  */
 import { CompressionError } from '../engine/base/codec.ts';
+import { joinedBytes } from '../engine/base/joined-bytes.ts';
 import { snappyBlockSize } from './snappy-plain.ts';
 
 export interface SnappyBlocks {
@@ -47,14 +48,7 @@ export function xerialDecompress(bytes: Uint8Array, maxBytes: number, blocks: Sn
   }
   const found = findBlocks(bytes, maxBytes);
   if (found.length === 1) return blocks.decompress(found[0]);
-  const inflated = found.map((block) => blocks.decompress(block));
-  const into = new Uint8Array(inflated.reduce((sum, part) => sum + part.length, 0));
-  let to = 0;
-  for (const part of inflated) {
-    into.set(part, to);
-    to += part.length;
-  }
-  return into;
+  return joinedBytes(found.map((block) => blocks.decompress(block)));
 }
 
 /** The blocks of all streams. The sum of their claimed sizes is checked. */

@@ -109,10 +109,7 @@ function joined([first, second, ...rest]: readonly DescribedTopic[]): readonly D
 
 function ofPage({ name, topicId, isInternal, partitions }: DescribeTopicPartitionsResponseTopic): DescribedTopic {
   const all = partitions.map((each) => ({
-    partition: each.partitionIndex,
-    leader: each.leaderId,
-    replicas: each.replicaNodes,
-    inSyncReplicas: each.isrNodes,
+    ...partitionOf(each),
     eligibleLeaders: each.eligibleLeaderReplicas ?? [],
     lastEligibleLeaders: each.lastKnownElr ?? [],
   }));
@@ -120,14 +117,12 @@ function ofPage({ name, topicId, isInternal, partitions }: DescribeTopicPartitio
 }
 
 function ofMetadata({ name, topicId, isInternal, partitions }: MetadataResponseTopic): DescribedTopic {
-  const all = partitions.map((each) => ({
-    partition: each.partitionIndex,
-    leader: each.leaderId,
-    replicas: each.replicaNodes,
-    inSyncReplicas: each.isrNodes,
-    eligibleLeaders: null,
-    lastEligibleLeaders: null,
-  }));
-  all.sort((a, b) => a.partition - b.partition);
+  const all = partitions.map(partitionOf).sort((a, b) => a.partition - b.partition);
   return { name: name ?? '', id: topicId, isInternal, partitions: all };
+}
+
+/** What both answers tell of a partition. */
+function partitionOf(told: MetadataResponseTopic['partitions'][number]): DescribedPartition {
+  const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: inSyncReplicas } = told;
+  return { partition, leader, replicas, inSyncReplicas, eligibleLeaders: null, lastEligibleLeaders: null };
 }

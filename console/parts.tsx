@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { path } from './addresses.ts';
 import { time } from './texts.ts';
 
 export function Problem({ text }: { readonly text: string }) {
@@ -58,6 +59,21 @@ export function Tabs({ tabs, current }: { readonly tabs: Readonly<Record<string,
         </a>
       ))}
     </nav>
+  );
+}
+
+/** A name that leads to its page. */
+export function NameLink({
+  page,
+  name,
+}: {
+  readonly page: 'topics' | 'groups' | 'schemas' | 'dead-letters';
+  readonly name: string;
+}) {
+  return (
+    <a class="name" href={`#${path`/${page}/${name}`}`}>
+      {name}
+    </a>
   );
 }
 

@@ -68,25 +68,15 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 
   private checkPayloads(task: ValidateDeepTask): Promise<unknown> {
-    this.payloads ??= new (loadPiscina())({
+    this.payloads ??= poolOfOne({
       filename: threadModuleUrl('./jobs/check-payloads.ts', import.meta.url).href,
-      minThreads: 0,
-      maxThreads: 1,
-      idleTimeout: idleMs,
-      atomics: 'async',
       resourceLimits: { maxOldGenerationSizeMb: payloadLimits.heapMb },
     });
     return this.payloads.run(task);
   }
 
   tryPatterns(task: PatternTask): Promise<PatternResult> {
-    this.patterns ??= new (loadPiscina())({
-      filename: threadModuleUrl('./jobs/try-patterns.ts', import.meta.url).href,
-      minThreads: 0,
-      maxThreads: 1,
-      idleTimeout: idleMs,
-      atomics: 'async',
-    });
+    this.patterns ??= poolOfOne({ filename: threadModuleUrl('./jobs/try-patterns.ts', import.meta.url).href });
     return this.patterns.run(task) as Promise<PatternResult>;
   }
 
@@ -139,7 +129,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 
   private run(job: string, task: object): Promise<unknown> {
-    this.pool ??= new (loadPiscina())({ minThreads: 0, maxThreads: 1, idleTimeout: idleMs, atomics: 'async' });
+    this.pool ??= poolOfOne();
     return this.pool.run(task, { filename: threadModuleUrl(job, import.meta.url).href });
   }
 }
@@ -163,3 +153,8 @@ const tooLarge: CompletedBatch = {
   errorCode: errorCode.INVALID_RECORD,
   errorMessage: "it takes too much memory to compare the batch's records with their schemas",
 };
+
+/** A pool of one thread, which ends when it is idle. */
+function poolOfOne(options: ConstructorParameters<typeof Piscina>[0] = {}): Piscina {
+  return new (loadPiscina())({ minThreads: 0, maxThreads: 1, idleTimeout: idleMs, atomics: 'async', ...options });
+}

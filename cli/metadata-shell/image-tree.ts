@@ -70,23 +70,19 @@ function features({ features: { committed } }: ImageState): MetadataDirectory {
 
 function cluster({ brokers, controllers }: ImageState): MetadataDirectory {
   return directory({
-    brokers: () =>
-      numberedDirectory(
-        () => brokers.committed.keys(),
-        (id) => {
-          const broker = brokers.committed.get(id);
-          return broker === undefined ? null : file(brokerText(broker));
-        },
-      ),
-    controllers: () =>
-      numberedDirectory(
-        () => controllers.committed.keys(),
-        (id) => {
-          const controller = controllers.committed.get(id);
-          return controller === undefined ? null : file(controllerText(controller));
-        },
-      ),
+    brokers: () => nodeFiles(brokers.committed, brokerText),
+    controllers: () => nodeFiles(controllers.committed, controllerText),
   });
+}
+
+function nodeFiles<State>(nodes: ReadonlyMap<number, State>, textOf: (state: State) => string): MetadataDirectory {
+  return numberedDirectory(
+    () => nodes.keys(),
+    (id) => {
+      const state = nodes.get(id);
+      return state === undefined ? null : file(textOf(state));
+    },
+  );
 }
 
 function topics(state: ImageState): MetadataDirectory {

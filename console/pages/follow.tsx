@@ -1,9 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { path } from '../addresses.ts';
 import { ask } from '../api.ts';
 import { useAction } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { Card, Loading, Problem, Time } from '../parts.tsx';
+import { Card, Loading, NameLink, Problem, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
 import { type Message, textOf } from './messages/message.ts';
@@ -102,9 +101,7 @@ function Way({ records }: { readonly records: readonly Followed[] }) {
       rows={records.map(({ timestamp, topic, partition, offset, place, value, valueType, readers }) => [
         <Time ms={timestamp} />,
         <>
-          <a class="name" href={`#${path`/topics/${topic}`}`}>
-            {topic}
-          </a>
+          <NameLink page="topics" name={topic} />
           <div class="soft">
             partition {partition}, offset {offset}
           </div>
@@ -125,10 +122,7 @@ function Way({ records }: { readonly records: readonly Followed[] }) {
 function ReadBy({ group, hasRead, atMs }: Followed['readers'][number]) {
   return (
     <div>
-      <a class="name" href={`#${path`/groups/${group}`}`}>
-        {group}
-      </a>{' '}
-      {!hasRead && <span class="bad">not yet</span>}
+      <NameLink page="groups" name={group} /> {!hasRead && <span class="bad">not yet</span>}
       {atMs !== null && <Time ms={atMs} />}
     </div>
   );

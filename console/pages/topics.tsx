@@ -1,10 +1,9 @@
 import { useState } from 'preact/hooks';
-import { path } from '../addresses.ts';
 import { ask, restRoot } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { Card, Problem } from '../parts.tsx';
+import { Card, NameLink, Problem } from '../parts.tsx';
 import { type Column, List } from '../table.tsx';
 import { bytes, count } from '../texts.ts';
 
@@ -66,11 +65,7 @@ function columnsWith(contents: ReadonlyMap<string, Contents> | undefined): Colum
   return [
     {
       head: 'Topic',
-      cell: ({ name }) => (
-        <a class="name" href={`#${path`/topics/${name}`}`}>
-          {name}
-        </a>
-      ),
+      cell: ({ name }) => <NameLink page="topics" name={name} />,
       by: ({ name }) => name,
     },
     { head: 'Records', cell: (topic) => known(recordsOf(topic), count), by: recordsOf },

@@ -1,10 +1,9 @@
-import { errorCode, errorMessage } from '../protocol/errors.ts';
+import { errorCode } from '../protocol/errors.ts';
 import type { BrokerServices } from './services.ts';
 
 /** Whether the consumer protocol is switched on, for the cluster and on this broker. */
 export function servesConsumerProtocol(services: BrokerServices): boolean {
-  const level = services.cluster().features.find(({ name }) => name === 'group.version')?.level ?? 0;
-  return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes('consumer');
+  return servesProtocol(services, 'group.version', 'consumer');
 }
 
 /** Whether share groups are switched on for the cluster. */
@@ -28,12 +27,10 @@ export function shareGroupRefusal(services: BrokerServices, groupId: string): nu
 
 /** Whether streams groups are switched on, for the cluster and on this broker. */
 export function servesStreamsGroups(services: BrokerServices): boolean {
-  const level = services.cluster().features.find(({ name }) => name === 'streams.version')?.level ?? 0;
-  return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes('streams');
+  return servesProtocol(services, 'streams.version', 'streams');
 }
 
-/** The answer of AlterShareGroupOffsets or DeleteShareGroupOffsets to a request that fails as a whole. */
-export function shareOffsetsFailure(code: number): { readonly errorCode: number; readonly errorMessage: string } {
-  const isOff = code === errorCode.UNSUPPORTED_VERSION;
-  return { errorCode: code, errorMessage: isOff ? 'The version of API is not supported.' : errorMessage(code) };
+function servesProtocol(services: BrokerServices, feature: string, protocol: string): boolean {
+  const level = services.cluster().features.find(({ name }) => name === feature)?.level ?? 0;
+  return level > 0 && services.config().values.list('group.coordinator.rebalance.protocols').includes(protocol);
 }

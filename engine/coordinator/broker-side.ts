@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers';
 import type { DirectoryId, Offset, PartitionRow, Uuid } from '../base/brands.ts';
 import { Slices } from '../base/slices.ts';
-import type { TlsMaterial } from '../base/tls.ts';
 import { BrokerRegistration } from '../controller-access/channel/broker-registration.ts';
 import { ControllerRegistration } from '../controller-access/channel/controller-registration.ts';
 import { DirectoryAssignments } from '../controller-access/channel/directory-assignments.ts';
@@ -29,27 +28,16 @@ import { LogFinder } from './log-finder.ts';
 import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
-import type { NodeOptions } from './node-options.ts';
 import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
 import { forgetRunning, markRunning } from './running-marker.ts';
-import type { ShardFailures } from './shard-failures.ts';
-import type { ShardRunner } from './shard-pool.ts';
-import { ShardThreads } from './shard-threads.ts';
+import { type ShardFacts, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
 
 /** How long this broker waits at a stop for the controller to move its leaderships away. */
 const leaveTimeoutMs = 5000;
 
-export interface BrokerSideOptions {
-  readonly node: NodeOptions;
+export interface BrokerSideOptions extends ShardFacts {
   readonly metadata: MetadataSide;
-  readonly shards: number;
-  readonly threads: ShardRunner;
-  readonly failures: ShardFailures;
-  readonly reusePort: boolean;
-  readonly directories: readonly NodeDirectory[];
-  /** The current certificates, by listener. */
-  readonly tls: ReadonlyMap<string, TlsMaterial>;
   /** Adds memory for more rows, before any message names a row in it. */
   addSegments(segments: readonly SegmentMessage[]): void;
 }
@@ -81,15 +69,9 @@ export class BrokerSide {
   constructor(options: BrokerSideOptions) {
     this.options = options;
     this.incarnationId = randomUuid(options.metadata.random);
-    const { node, metadata, shards, threads, failures, reusePort, directories, tls } = options;
+    const { metadata } = options;
     this.threads = new ShardThreads({
-      node,
-      shards,
-      threads,
-      failures,
-      reusePort,
-      directories,
-      tls,
+      ...options,
       metadata: () => this.shared.describe(),
       clusterId: () => (metadata.storage === undefined ? '' : metadata.clusterId),
       directoryIds: () => this.directoryIds,

@@ -22,7 +22,8 @@ const coordinatorArenaSlabs = 16;
 /** The time between two tries of a restarted shard to listen. */
 const listenRetryMs = 250;
 
-export interface ShardThreadsOptions {
+/** What the node knows of its shards before they have their tasks. */
+export interface ShardFacts {
   readonly node: NodeOptions;
   readonly shards: number;
   /** The started threads, without their tasks. */
@@ -33,6 +34,9 @@ export interface ShardThreadsOptions {
   readonly directories: readonly NodeDirectory[];
   /** The current certificates, by listener. */
   readonly tls: ReadonlyMap<string, TlsMaterial>;
+}
+
+export interface ShardThreadsOptions extends ShardFacts {
   readonly metadata: () => MetadataDescription;
   readonly clusterId: () => string;
   /** The ids of the log directories, as far as they are known. */

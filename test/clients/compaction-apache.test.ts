@@ -17,6 +17,7 @@ import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { compacted, quickCleaner } from '../support/samples/quick-compaction.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../support/worlds/compaction-model.ts';
@@ -74,14 +75,6 @@ test('DumpLogSegments reads cleaned segments: every codec, transactions, tombsto
   // Its verification counts the times of records, and not those that batches without records keep.
   await dump(directory, '.timeindex', '--index-sanity-check');
 });
-
-const cleaner = { 'log.cleaner.backoff.ms': '200', 'log.cleaner.dedupe.buffer.size': '2097152' };
-const compacted = {
-  'cleanup.policy': 'compact',
-  'internal.segment.bytes': '20000',
-  'min.cleanable.dirty.ratio': '0.01',
-  'file.delete.delay.ms': '100',
-};
 
 /** The newest value of each key that was produced. */
 const newest = new Map<string, string>();
@@ -147,7 +140,7 @@ async function fewerThan(port: number, count: number): Promise<KeyedRecord[]> {
 test('Apache Kafka goes on cleaning a directory of ours, and we one of its own', async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = join(tempDirFor(t), 'data');
-  const node = await startMillrace({ directory: root, properties: cleaner }, t);
+  const node = await startMillrace({ directory: root, properties: quickCleaner }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('compacted', 1, { configs: compacted });
   await produce(node.port, [0, 1, 2, 3, 4]);
@@ -159,7 +152,7 @@ test('Apache Kafka goes on cleaning a directory of ours, and we one of its own',
   await dump(directory, '.log', '--deep-iteration');
   const ours = recordLines(await dump(directory, '.log', '--print-data-log'));
 
-  const apache = await startApacheKafka({ logDirectory: root, format: false, properties: cleaner });
+  const apache = await startApacheKafka({ logDirectory: root, format: false, properties: quickCleaner });
   t.after(() => apache.kill());
   const consumed = await tools.output(tool.consoleConsumer, [
     ...['--bootstrap-server', apache.bootstrap, '--topic', 'compacted', '--partition', '0', '--offset', 'earliest'],

@@ -8,16 +8,12 @@ import type { ConsumerGroupDescribeResponse } from '#engine/protocol/generated/c
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
 import { commitOf, type Listener, states } from '../support/apache/group-listener.ts';
-import { assignment, ClassicMember, described, Member } from './consumer-group-stories.ts';
+import { assignment, ClassicMember, described, Member, membersOf } from './consumer-group-stories.ts';
 
 /** With a pause between assignments, a member that joins soon after another waits for its partitions. */
 async function pauses(node: Listener): Promise<void> {
   const group = 'consumer pauses';
-  const [one, two, three] = ['one', 'two', 'three'].map((id) => new Member(node, group, id)) as [
-    Member,
-    Member,
-    Member,
-  ];
+  const [one, two, three] = membersOf(node, group);
   await node.say('a pause', apiKey.IncrementalAlterConfigs, 1, {
     resources: [
       {
@@ -58,7 +54,7 @@ async function untilEpoch(node: Listener, groupId: string, epoch: number): Promi
 /** Members subscribe by regular expressions, which the coordinator resolves. */
 async function patterns(node: Listener): Promise<void> {
   const group = 'consumer patterns';
-  const [one, two] = ['one', 'two'].map((id) => new Member(node, group, id)) as [Member, Member];
+  const [one, two] = membersOf(node, group);
   await one.beat('an invalid expression', {
     memberEpoch: 0,
     rebalanceTimeoutMs: 1000,

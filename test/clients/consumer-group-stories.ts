@@ -59,6 +59,9 @@ export class Member {
   }
 }
 
+export const membersOf = (node: Listener, group: string) =>
+  ['one', 'two', 'three'].map((id) => new Member(node, group, id)) as [Member, Member, Member];
+
 export async function described(node: Listener, groupId: string): Promise<void> {
   for (const version of [0, 1]) {
     await node.say(`${groupId} described by version ${version}`, apiKey.ConsumerGroupDescribe, version, {
@@ -136,11 +139,7 @@ async function offsets(node: Listener, group: string, { id: memberId, epoch }: M
 /** A second member takes over partitions from the first, which gives them up before. */
 async function together(node: Listener): Promise<void> {
   const group = 'consumers together';
-  const [one, two, three] = ['one', 'two', 'three'].map((id) => new Member(node, group, id)) as [
-    Member,
-    Member,
-    Member,
-  ];
+  const [one, two, three] = membersOf(node, group);
   await one.join(['a']);
   await two.join(['a']);
   await described(node, group);

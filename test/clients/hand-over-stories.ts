@@ -2,10 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
-import { assignment, ClassicMember, described, Member } from './consumer-group-stories.ts';
-
-const membersOf = (node: Listener, group: string) =>
-  ['one', 'two', 'three'].map((id) => new Member(node, group, id)) as [Member, Member, Member];
+import { assignment, ClassicMember, described, Member, membersOf } from './consumer-group-stories.ts';
 
 /** The other member leaves before the first one has given its partition up. */
 async function returned(node: Listener): Promise<void> {

@@ -11,14 +11,7 @@ import { NodeClient } from '../support/clients/calls.ts';
 import { type KeyedRecord, readKeyed } from '../support/clients/read-partition.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { eventually } from '../support/nodes/until.ts';
-
-const properties = { 'log.cleaner.backoff.ms': '200', 'log.cleaner.dedupe.buffer.size': '2097152' };
-const compacted = {
-  'cleanup.policy': 'compact',
-  'internal.segment.bytes': '20000',
-  'min.cleanable.dirty.ratio': '0.01',
-  'file.delete.delay.ms': '100',
-};
+import { compacted, quickCleaner } from '../support/samples/quick-compaction.ts';
 
 class KeyedLoad {
   readonly newest = new Map<string, string | null>();
@@ -77,7 +70,7 @@ function cleanedOffset(node: Millrace, topic: string): number {
 }
 
 test('a compacted topic is cleaned while it is written and read, and its checkpoint outlives the process', async (t) => {
-  const node = await startMillrace({ properties }, t);
+  const node = await startMillrace({ properties: quickCleaner }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('compacted', 1, { configs: compacted });
   const load = new KeyedLoad(client, 'compacted');
@@ -106,7 +99,7 @@ test('a compacted topic is cleaned while it is written and read, and its checkpo
 });
 
 test('a kill in the middle of cleaning loses no key', async (t) => {
-  const node = await startMillrace({ properties }, t);
+  const node = await startMillrace({ properties: quickCleaner }, t);
   let client = await NodeClient.connect(node.port, t);
   await client.createTopic('killed', 1, { configs: { ...compacted, 'flush.messages': '1' } });
   const newest = new Map<string, string | null>();
@@ -124,7 +117,7 @@ test('a kill in the middle of cleaning loses no key', async (t) => {
 });
 
 test('tombstones go when delete.retention.ms is over, and compact,delete deletes segments too', async (t) => {
-  const node = await startMillrace({ properties: { ...properties, 'log.retention.check.interval.ms': '200' } }, t);
+  const node = await startMillrace({ properties: { ...quickCleaner, 'log.retention.check.interval.ms': '200' } }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('brief', 1, { configs: { ...compacted, 'delete.retention.ms': '0' } });
   const builder = new BatchBuilder({});
@@ -146,7 +139,7 @@ test('tombstones go when delete.retention.ms is over, and compact,delete deletes
 });
 
 test('a log with a broken batch is named once and left as it is, and the others are cleaned', async (t) => {
-  const quiet = { ...properties, 'log.cleaner.enable': 'false' };
+  const quiet = { ...quickCleaner, 'log.cleaner.enable': 'false' };
   const node = await startMillrace({ properties: { ...quiet, 'log.cleaner.backoff.ms': '50' } }, t);
   const client = await NodeClient.connect(node.port, t);
   for (const topic of ['broken', 'sound']) {
@@ -162,7 +155,7 @@ test('a log with a broken batch is named once and left as it is, and the others 
   bytes[5000]! ^= 1;
   writeFileSync(path, bytes);
   const size = sizeOf(node, 'broken-0');
-  const second = await startMillrace({ properties, directory: node.directory }, t);
+  const second = await startMillrace({ properties: quickCleaner, directory: node.directory }, t);
   await eventually(() => sizeOf(second, 'sound-0') < 60_000, 'the sound one is cleaned');
   await eventually(() => second.output().includes('a log cannot be cleaned'), 'the other is named');
   await new Promise((resolve) => setTimeout(resolve, 1500));

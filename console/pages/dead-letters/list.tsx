@@ -1,7 +1,6 @@
-import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
-import { Card, Problem } from '../../parts.tsx';
+import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -19,12 +18,7 @@ export function DeadLetterTopicsPage() {
       <Card>
         <Table
           heads={['Topic', '#Letters']}
-          rows={value?.map((each) => [
-            <a class="name" href={`#${path`/dead-letters/${each.topic}`}`}>
-              {each.topic}
-            </a>,
-            count(each.count),
-          ])}
+          rows={value?.map((each) => [<NameLink page="dead-letters" name={each.topic} />, count(each.count)])}
           empty="No topic takes dead letters yet. A topic does if it has errors.deadletterqueue.group.enable=true."
         />
       </Card>

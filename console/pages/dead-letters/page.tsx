@@ -1,10 +1,9 @@
 import { useState } from 'preact/hooks';
-import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
-import { Card, Done, Problem, Time } from '../../parts.tsx';
+import { Card, Done, NameLink, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { purge, sendAll, sendOne } from './actions.tsx';
 import { FailedRecord, type Letter, lettersAddress, type Spot } from './letter.tsx';
@@ -79,11 +78,7 @@ function LetterTable({ topic, letters, button }: TableProps) {
       heads={['Time', 'Group', 'What failed', '#Deliveries', 'Why', 'Sent back', '']}
       rows={letters?.map((letter) => [
         <Time ms={letter.timestampMs} />,
-        letter.group && (
-          <a class="name" href={`#${path`/groups/${letter.group}`}`}>
-            {letter.group}
-          </a>
-        ),
+        letter.group && <NameLink page="groups" name={letter.group} />,
         <FailedRecord key={`${letter.partition} ${letter.offset}`} topic={topic} letter={letter} />,
         letter.deliveryCount ?? '?',
         <span class="name">{letter.message}</span>,

@@ -1,9 +1,9 @@
-import { groupAddress, path } from '../../addresses.ts';
+import { groupAddress } from '../../addresses.ts';
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
-import { Card, Facts, Loading, Problem, Time } from '../../parts.tsx';
+import { Card, Facts, Loading, NameLink, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count, countOf } from '../../texts.ts';
 import { MoveOffsets } from './move-offsets.tsx';
@@ -98,9 +98,7 @@ function Offsets({ group: { state, members, behind, lags } }: { readonly group: 
         <Table
           heads={['Topic', 'Partition', '#Behind', '#Offset', '#End', 'Read by']}
           rows={lags.map(({ topic, partition, offset, end, behind: left, member }) => [
-            <a class="name" href={`#${path`/topics/${topic}`}`}>
-              {topic}
-            </a>,
+            <NameLink page="topics" name={topic} />,
             partition,
             left === null ? '?' : count(left),
             offset === null ? <span class="soft">none yet</span> : count(offset),

@@ -1,7 +1,6 @@
-import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
-import { Card, Problem } from '../../parts.tsx';
+import { Card, NameLink, Problem } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -18,11 +17,7 @@ interface Group {
 const columns: readonly Column<Group>[] = [
   {
     head: 'Group',
-    cell: ({ name }) => (
-      <a class="name" href={`#${path`/groups/${name}`}`}>
-        {name}
-      </a>
-    ),
+    cell: ({ name }) => <NameLink page="groups" name={name} />,
     by: ({ name }) => name,
   },
   { head: 'Behind', cell: ({ behind }) => count(behind), by: ({ behind }) => behind },

@@ -1,5 +1,4 @@
-import { path } from '../../addresses.ts';
-import { Card, Facts, Problem } from '../../parts.tsx';
+import { Card, Facts, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -59,9 +58,7 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
             'Delivered',
           ]}
           rows={queues.map(({ topic, partition, lag, waiting, locked, paused, dying, startOffset, deliveries }) => [
-            <a class="name" href={`#${path`/topics/${topic}`}`}>
-              {topic}
-            </a>,
+            <NameLink page="topics" name={topic} />,
             partition,
             ...[lag, waiting, locked, paused, dying].map(known),
             startOffset === null ? <span class="soft">not begun</span> : count(startOffset),
@@ -79,10 +76,7 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
           {deadLetterTopic && (
             <>
               A record that is rejected or fails too often goes to{' '}
-              <a class="name" href={`#${path`/dead-letters/${deadLetterTopic}`}`}>
-                {deadLetterTopic}
-              </a>
-              .
+              <NameLink page="dead-letters" name={deadLetterTopic} />.
             </>
           )}
         </p>

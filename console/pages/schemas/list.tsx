@@ -1,8 +1,7 @@
-import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useData } from '../../data.ts';
-import { Card, Problem } from '../../parts.tsx';
+import { Card, NameLink, Problem } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
 import { Register } from './register.tsx';
 import type { Schema } from './schema.ts';
@@ -10,11 +9,7 @@ import type { Schema } from './schema.ts';
 const columns: readonly Column<Schema>[] = [
   {
     head: 'Subject',
-    cell: ({ subject }) => (
-      <a class="name" href={`#${path`/schemas/${subject}`}`}>
-        {subject}
-      </a>
-    ),
+    cell: ({ subject }) => <NameLink page="schemas" name={subject} />,
     by: ({ subject }) => subject,
   },
   { head: 'Newest version', cell: ({ version }) => version, by: ({ version }) => version },

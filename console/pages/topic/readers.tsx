@@ -1,7 +1,7 @@
 import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
-import { Card, Problem } from '../../parts.tsx';
+import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -24,9 +24,7 @@ export function Readers({ topic }: { readonly topic: string }) {
         <Table
           heads={['Group', '#Behind', '#Members', 'State']}
           rows={value?.map(({ name, state, members, behind }) => [
-            <a class="name" href={`#${path`/groups/${name}`}`}>
-              {name}
-            </a>,
+            <NameLink page="groups" name={name} />,
             count(behind),
             members ?? '?',
             state,

@@ -1,7 +1,5 @@
-import { errorCode } from '../../protocol/errors.ts';
-import { callGroupAndWait } from '../ask-groups.ts';
-import { shareGroupRefusal, shareOffsetsFailure } from '../group-protocols.ts';
 import type { HandlerOf } from '../handler.ts';
+import { changeShareOffsets } from '../share/change-offsets.ts';
 
 /**
  * AlterShareGroupOffsets, version 0: sets the start offsets of a share group without members, and creates the group.
@@ -12,14 +10,4 @@ export const handleAlterShareGroupOffsets: HandlerOf<'AlterShareGroupOffsets'> =
   context,
   services,
   respond,
-) => {
-  const refuse = (code: number): void => respond(shareOffsetsFailure(code));
-  const refused = shareGroupRefusal(services, request.groupId);
-  if (refused !== errorCode.NONE) refuse(refused);
-  else {
-    const call = { api: 'alterShareOffsets', request } as const;
-    callGroupAndWait(services, context, request.groupId, call, (code, reply) =>
-      reply ? respond(reply) : refuse(code),
-    );
-  }
-};
+) => changeShareOffsets(services, context, { api: 'alterShareOffsets', request }, respond);

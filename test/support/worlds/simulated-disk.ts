@@ -9,6 +9,7 @@ import {
   type ReadEntry,
   type SmallWrite,
 } from '../../../engine/base/disk.ts';
+import { joinedBytes } from '../../../engine/base/joined-bytes.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
 
@@ -100,7 +101,7 @@ export class SimulatedDisk implements Disk {
 
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
     const own = this.#own(file);
-    const bytes = concatenate(buffers);
+    const bytes = joinedBytes(buffers);
     const inFlight = { file: own, positionBytes, bytes };
     this.#inFlight.add(inFlight);
     const landed: Done<number> = (error, written) => {
@@ -425,16 +426,6 @@ interface InFlightWrite {
 
 function diskOf(image: StoreImage, options: SimulatedDiskOptions): SimulatedDisk {
   return new SimulatedDisk({ ...options, ...image });
-}
-
-function concatenate(buffers: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(buffers.reduce((bytes, buffer) => bytes + buffer.length, 0));
-  let offset = 0;
-  for (const buffer of buffers) {
-    all.set(buffer, offset);
-    offset += buffer.length;
-  }
-  return all;
 }
 
 function normal(path: string): string {

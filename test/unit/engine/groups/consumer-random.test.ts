@@ -14,7 +14,7 @@ import { idOf, type MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { topicsOfPatterns } from './consumer-words.ts';
 import { subscription } from './group-story.ts';
-import { MachineRun } from './machine-run.ts';
+import { MachineRun, runSeeds } from './machine-run.ts';
 
 const config: GroupConfig = {
   minSessionTimeoutMs: 100,
@@ -411,14 +411,5 @@ function described(machine: GroupMachine, now: Moment): unknown {
 }
 
 test('whatever consumers do and whatever fails, each partition has at most one reader, and gets one in the end', () => {
-  const runs = Number(process.env.MILLRACE_GROUP_RUNS ?? 300);
-  for (let seed = 1; seed <= runs; seed++) {
-    const run = new Run(seed);
-    try {
-      for (let step = 0; step < 300; step++) run.step();
-      run.finish();
-    } catch (error) {
-      throw new Error(`seed ${seed}`, { cause: error });
-    }
-  }
+  runSeeds(300, (seed) => new Run(seed));
 });

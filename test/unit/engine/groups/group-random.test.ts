@@ -9,7 +9,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { calls } from './group-story.ts';
-import { MachineRun } from './machine-run.ts';
+import { MachineRun, runSeeds } from './machine-run.ts';
 
 const config: GroupConfig = {
   minSessionTimeoutMs: 100,
@@ -256,14 +256,5 @@ function check(group: ClassicGroup): void {
 }
 
 test('whatever clients do and whatever fails, the machine holds together', () => {
-  const runs = Number(process.env.MILLRACE_GROUP_RUNS ?? 400);
-  for (let seed = 1; seed <= runs; seed++) {
-    const run = new Run(seed);
-    try {
-      for (let step = 0; step < 300; step++) run.step();
-      run.finish();
-    } catch (error) {
-      throw new Error(`seed ${seed}`, { cause: error });
-    }
-  }
+  runSeeds(400, (seed) => new Run(seed));
 });

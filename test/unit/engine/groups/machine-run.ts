@@ -57,3 +57,16 @@ export abstract class MachineRun {
     return machine;
   }
 }
+
+/** Takes 300 steps from each seed, and finishes. MILLRACE_GROUP_RUNS sets another number of seeds. */
+export function runSeeds(count: number, begin: (seed: number) => { step(): void; finish(): void }): void {
+  for (let seed = 1; seed <= Number(process.env.MILLRACE_GROUP_RUNS ?? count); seed++) {
+    const run = begin(seed);
+    try {
+      for (let step = 0; step < 300; step++) run.step();
+      run.finish();
+    } catch (error) {
+      throw new Error(`seed ${seed}`, { cause: error });
+    }
+  }
+}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { Arena } from '#engine/ring/arena.ts';
 import type { applyChunkReturn, ChunkReturns } from '#engine/ring/chunk-returns.ts';
 import { wordsOfArena } from '#engine/ring/layout.ts';
@@ -29,6 +29,14 @@ interface PeerModule {
 
 type Mutations = readonly { readonly from: string; readonly to: string }[];
 const kind = { request: 16, completion: 17, chunk: 18 } as const;
+
+/** No schedule fails, none is cut short, and there are more than `least`. */
+function assertAllHold(context: TestContext, result: ReturnType<typeof explore>, least: number): void {
+  const { failure, schedules, truncated, longest } = result;
+  assert.equal(failure, null, `${failure?.error.message}\n${failure?.schedule.join('\n')}`);
+  assert.ok(schedules > least && truncated === 0, `${schedules} ${truncated} ${longest}`);
+  context.diagnostic(`${schedules} schedules, longest ${longest}`);
+}
 
 function load(mutations: Mutations = []): PeerModule {
   return loadStepping<PeerModule>({
@@ -89,12 +97,7 @@ function bothFull(module: PeerModule): Execution {
 test('credits: a completion always fits, whoever is full when', (context) => {
   const module = load();
   const result = explore(() => bothFull(module), { maxSteps: 40 });
-  assert.equal(result.failure, null, `${result.failure?.error.message}\n${result.failure?.schedule.join('\n')}`);
-  assert.ok(
-    result.schedules > 1000 && result.truncated === 0,
-    `${result.schedules} ${result.truncated} ${result.longest}`,
-  );
-  context.diagnostic(`${result.schedules} schedules, longest ${result.longest}`);
+  assertAllHold(context, result, 1000);
 });
 
 test('credits: the explorer finds a credit that is used again before its completion came', () => {
@@ -185,12 +188,7 @@ function lending(module: PeerModule): Execution {
 test('arena: a lent chunk keeps its bytes until its last count is back', (context) => {
   const module = load();
   const result = explore(() => lending(module), { maxSteps: 80 });
-  assert.equal(result.failure, null, `${result.failure?.error.message}\n${result.failure?.schedule.join('\n')}`);
-  assert.ok(
-    result.schedules > 300 && result.truncated === 0,
-    `${result.schedules} ${result.truncated} ${result.longest}`,
-  );
-  context.diagnostic(`${result.schedules} schedules, longest ${result.longest}`);
+  assertAllHold(context, result, 300);
 });
 
 test('arena: the explorer finds a chunk that is freed by its first release', () => {

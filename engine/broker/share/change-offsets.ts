@@ -1,0 +1,25 @@
+import { errorCode, errorMessage } from '../../protocol/errors.ts';
+import type { GroupCall, GroupReplies } from '../../protocol/group-calls.ts';
+import { callGroupAndWait } from '../ask-groups.ts';
+import { shareGroupRefusal } from '../group-protocols.ts';
+import type { Request } from '../request.ts';
+import type { BrokerServices } from '../services.ts';
+
+type ChangeOfOffsets = Extract<GroupCall, { readonly api: 'alterShareOffsets' | 'deleteShareOffsets' }>;
+
+/** Passes a change of its offsets to a share group. A request that fails as a whole gets only a code and a text. */
+export function changeShareOffsets<Call extends ChangeOfOffsets>(
+  services: BrokerServices,
+  context: Request,
+  call: Call,
+  respond: (response: GroupReplies[Call['api']] | { errorCode: number; errorMessage: string }) => void,
+): void {
+  const refuse = (code: number): void => {
+    const isOff = code === errorCode.UNSUPPORTED_VERSION;
+    respond({ errorCode: code, errorMessage: isOff ? 'The version of API is not supported.' : errorMessage(code) });
+  };
+  const { groupId } = call.request;
+  const refused = shareGroupRefusal(services, groupId);
+  if (refused !== errorCode.NONE) refuse(refused);
+  else callGroupAndWait(services, context, groupId, call, (code, reply) => (reply ? respond(reply) : refuse(code)));
+}

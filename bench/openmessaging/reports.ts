@@ -1,4 +1,5 @@
 /** Reads what the OpenMessaging benchmark logs and writes. */
+import { spread } from '../figures.ts';
 import type { Figures } from '../report.ts';
 
 /** Its file of results, as far as it is used. Lists have a value for each ten seconds; times are in milliseconds. */
@@ -13,16 +14,15 @@ export interface Report {
   readonly aggregatedEndToEndLatency999pct: number;
 }
 
-const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
-
 /** `busyCores`: the brokers' processor seconds a second. Throws if records were refused. */
 export function figuresOf(report: Report, busyCores: number): Figures {
-  const errors = mean(report.publishErrorRate);
-  if (errors > 0) throw new Error(`the producers had ${errors.toFixed(1)} errors a second`);
-  const rate = mean(report.publishRate);
+  const errors = Math.max(...report.publishErrorRate);
+  if (errors > 0) throw new Error(`the producers had up to ${errors.toFixed(1)} errors a second`);
+  // Medians, because the first ten seconds also count what was sent while the warm-up was summed up.
+  const rate = spread(report.publishRate).median;
   return {
     'records/s': rate,
-    'consumed records/s': mean(report.consumeRate),
+    'consumed records/s': spread(report.consumeRate).median,
     'publish p99 ms': report.aggregatedPublishLatency99pct,
     'p50 ms': report.aggregatedEndToEndLatency50pct,
     'p99 ms': report.aggregatedEndToEndLatency99pct,

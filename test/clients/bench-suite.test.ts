@@ -59,7 +59,19 @@ test('one of two directories stalls, a tiny run: who writes there notices, heart
   for (let attempt = 1; ; attempt++) {
     const results = join(directory, `results-${attempt}.jsonl`);
     const { code, stderr } = await bench(
-      ...['--workload', 'stall', '--no-peer', '--rounds', '1', '--results', results, '--log-root', directory],
+      ...[
+        '--workload',
+        'stall',
+        '--no-peer',
+        '--warm',
+        '0',
+        '--rounds',
+        '1',
+        '--results',
+        results,
+        '--log-root',
+        directory,
+      ],
     );
     assert.equal(code, 0, stderr);
     const [run] = parseRuns(readFileSync(results, 'utf8'));

@@ -22,27 +22,16 @@ export function handleSaslHandshake(
   }
   const listener = services.sasl.of(peer.identity.listenerName);
   const { mechanisms } = listener;
+  const refuse = (code: number, why: string): void => {
+    refuseLate(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
+  };
   if (logIn?.isRunning === true) {
-    refuseLate(
-      services,
-      listener,
-      peer.identity,
-      exchange,
-      'a second SaslHandshake came before the log-in was complete',
-      () => respond({ errorCode: errorCode.ILLEGAL_SASL_STATE, mechanisms }),
-    );
+    refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake came before the log-in was complete');
     return;
   }
   const server = listener.start(mechanism);
   if (server === undefined) {
-    refuseLate(
-      services,
-      listener,
-      peer.identity,
-      exchange,
-      'the client wants a SASL mechanism that is not enabled',
-      () => respond({ errorCode: errorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }),
-    );
+    refuse(errorCode.UNSUPPORTED_SASL_MECHANISM, 'the client wants a SASL mechanism that is not enabled');
     return;
   }
   peer.logIn = new LogIn(services, peer, { mechanism, server, takesFrames: version === 0 });

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
-import { eventually } from '../support/nodes/until.ts';
+import { eventually, untilAnswers } from '../support/nodes/until.ts';
 import { startBrowser } from './browser.ts';
 import { workWithQueues } from './console-queues.ts';
 
@@ -45,14 +45,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
     page.on('dialog', (dialog) => problems.push(`a dialog of the browser: ${dialog.message()}`));
     // The console starts a moment after the broker. Each failed navigation of a browser disturbs the next one.
-    await eventually(
-      () =>
-        fetch(root).then(
-          () => true,
-          () => false,
-        ),
-      'the console is served',
-    );
+    await untilAnswers(root);
     await page.goto('/');
     await page.getByText('all healthy').waitFor();
     await picture(page, 'overview');

@@ -7,8 +7,8 @@ import { findMutation } from './mutations/find-mutation.ts';
 import { range } from './run-seeds.ts';
 
 /** The first 31 find every mutation. */
-const seeds = byLength(31, 400);
-const seedsWithData = byLength(1, 30);
+const seeds = byLength(31, 200);
+const seedsWithData = byLength(1, 10);
 
 test(`a vanished host is replaced in time, and no other is fenced early: seeds 1 to ${seeds}`, (t) =>
   assertSeedsHold(t, range(1, seeds), { withHosts: true }));

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Cluster } from './raft-cluster.ts';
+
+test('a leader that still answers stays, although the host of its broker is silent to all voters', () => {
+  const cluster = new Cluster({ seed: 1, voters: [1, 2, 3] });
+  const nodes = [...cluster.nodes.values()];
+  for (const node of nodes) node.start();
+  cluster.advance(10_000);
+  const states = () => nodes.map(({ raft }) => `${raft!.roleName} in ${raft!.epoch}`);
+  const before = states();
+  for (const node of nodes) node.step({ type: 'silent-hosts', ids: [node.raft!.leaderId], silenceMs: 1600 });
+  for (let step = 0; step < 500; step++) {
+    cluster.advance(10);
+    assert.deepEqual(states(), before);
+  }
+});

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { canProbeConnections } from '../../native-bindings/descriptors.ts';
 import { ClusterNode, startAll } from '../support/nodes/cluster.ts';
+import { skipForWant } from '../support/nodes/skip.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 import { PrivateNetwork } from './private-network.ts';
 import { requireSandbox } from './shipped/sandbox.ts';
@@ -38,7 +39,7 @@ function timesSaid({ running }: ClusterNode, message: string, brokerId: number):
 }
 
 test('a vanished host is replaced, although it ran the active controller, and a stopped broker is not', async (t) => {
-  if (!canProbeConnections) return t.skip('hosts are watched only with the C code');
+  if (!canProbeConnections && !skipForWant(t, 'the C code of native-bindings')) return;
   if (!requireSandbox(t)) return;
   const network = await PrivateNetwork.make(t, ids);
   const nodes = ids.map((id) => nodeOn(network, id));

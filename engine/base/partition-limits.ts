@@ -49,17 +49,41 @@ export const deletionLimits = {
 
 /** Partitions without traffic (engine/shard/partitions). */
 export const upkeepLimits = {
-  /** A partition that no request has named for this long is closed, and its object dropped. */
-  idleMs: 300_000,
-  /** If a shard has more objects than this, `crowdedIdleMs` is used instead. */
+  /** If a shard has more objects than this, a partition is idle after `crowdedIdleMs` at the latest. */
   livePartitions: 4096,
   /** Longer than producers' delivery.timeout.ms, so that a batch that is sent again finds its first copy. */
   crowdedIdleMs: 130_000,
   idleCheckMs: 5_000,
   /** Partitions closed in one check: each costs a flush. */
   closesPerCheck: 1024,
+  /** The same for partitions that were opened only to compare replicas, and have nothing to flush. */
+  lightClosesPerCheck: 32_768,
   /** Logs of one directory that are opened at a time to find their age. */
   visitsAtOnce: 2,
   /** Names of deleted topics that are remembered until the checkpoint files are written without them. */
   removedTopics: 1000,
+} as const;
+
+/** Idle partitions with other replicas (engine/replica/sleep). */
+export const sleepLimits = {
+  /** Replicas of a shard that are opened at a time although no leader calls them. */
+  openedAtOnce: 4096,
+  /** A replica that is still behind after this time no longer keeps the next one waiting. */
+  turnMs: 10_000,
+  /** Replicas of a shard without a log that ask to join the ISR at a time, and in one request. */
+  joinsAtOnce: 8192,
+  joinsPerRequest: 1024,
+  /** How long rows are gathered before their turns begin. */
+  gatherMs: 2,
+  /** Calls of one shard in one answer. */
+  callsPerPage: 1024,
+  /** A shard's list of calls is written anew when it is this much longer than twice the calls that hold. */
+  outdatedCalls: 4096,
+  /** How long a request waits for calls, whatever `replica.fetch.wait.max.ms` says. */
+  leastListenMs: 100,
+  mostListenMs: 30_000,
+  /** The largest value of `millrace.shards.max`. */
+  leaderShards: 1024,
+  /** A leader stays open this long after a follower's fetch: longer than the pauses of one that never sleeps. */
+  lingerMs: 3000,
 } as const;

@@ -71,7 +71,10 @@ export class Dispatcher {
       return true;
     }
     const before = connection.newestBefore(exchange);
-    if (before !== undefined && before.overlapsKey !== apiKey) return false;
+    if (before !== undefined && before.overlapsKey !== apiKey) {
+      connection.peer.hurry?.();
+      return false;
+    }
     const { api } = row;
     const supported = version >= api.minVersion && version <= api.maxVersion;
     if (!supported && row.answerUnsupported === undefined) {

@@ -17,11 +17,22 @@ export type PartitionQuestion =
   | { readonly kind: 'restore'; readonly items: readonly RestoreItem[] }
   | { readonly kind: 'producers'; readonly items: readonly ProducersItem[] }
   | { readonly kind: 'logSizes'; readonly items: readonly PartitionItem[] }
+  /** A follower without these logs asks to join the ISRs. An answer of false: it has to fetch. */
+  | {
+      readonly kind: 'joins';
+      readonly items: readonly JoinItem[];
+      readonly follower: number;
+      readonly brokerEpoch: number;
+    }
   | { readonly kind: 'alterLogDirs'; readonly items: readonly AlterLogDirItem[] };
 
 export interface PartitionItem {
   readonly row: PartitionRow;
   readonly topicGeneration: number;
+}
+
+export interface JoinItem extends PartitionItem {
+  readonly leaderEpoch: number;
 }
 
 export interface ListOffsetsItem extends PartitionItem {

@@ -177,5 +177,11 @@ export interface FetchPort {
    * False: a credit or memory is missing and nothing was started; `resume` is called when it is time to try again.
    * Otherwise `cancel` ends the wait because the connection is gone; `done` is still called, once.
    */
-  start(call: FetchCall, resume: () => void): { readonly cancel: () => void } | false;
+  start(call: FetchCall, resume: () => void): StartedFetch | false;
+}
+
+export interface StartedFetch {
+  readonly cancel: () => void;
+  /** Only for a follower's fetch: ends the wait soon, as if its time were up. */
+  readonly hurry?: (() => void) | undefined;
 }

@@ -58,6 +58,8 @@ export interface Peer {
   asking?: Asking | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
+  /** Ends the wait of a follower's request soon; called when another request has come behind it. */
+  hurry?: (() => void) | undefined;
   /** Ends the share sessions that the connection has opened; called when it is gone. */
   endSessions?: () => void;
 }

@@ -185,6 +185,7 @@ export class Connections implements RequestHandler {
       hasArrived: moved !== undefined,
       asking: undefined,
       onClose: undefined,
+      hurry: undefined,
     };
     if (entry === 'waits') this.waiting.add(connection);
     else this.serve(connection);

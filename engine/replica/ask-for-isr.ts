@@ -1,13 +1,20 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { IsrChange, ReplicaHost } from './host.ts';
 import type { AlterPartitionResult, Leadership } from './leadership.ts';
-import type { Partition } from './partition.ts';
+
+/** A partition, as far as changes of its ISR concern it. */
+export interface IsrHolder {
+  readonly name: string;
+  readonly identity: Pick<IsrChange, 'topicId' | 'partition'>;
+  readonly leadership: Leadership | null;
+  readonly isOnline: boolean;
+}
 
 /**
  * Asks the controller for the ISR change that the partition's leadership proposes. Calls `changed` when the ISR has
  * changed.
  */
-export function askForIsr(partition: Partition, host: ReplicaHost, changed: () => void): void {
+export function askForIsr(partition: IsrHolder, host: ReplicaHost, changed: () => void): void {
   const { leadership } = partition;
   if (leadership === null) return;
   const { topicId, partition: index } = partition.identity;

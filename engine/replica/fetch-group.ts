@@ -30,7 +30,7 @@ export const lentChunk = -0x80000000;
 /** Finds the partitions of this thread. */
 export interface PartitionSource {
   /** The partition that this shard leads, or an error code (a negative number is not a code: see `isCode`). */
-  find(row: number, topicGeneration: number): Partition | number;
+  find(row: number, topicGeneration: number, isForClient?: boolean): Partition | number;
   /** The same, but also if another node leads the partition. */
   findReplica(row: number, topicGeneration: number): Partition | number;
 }
@@ -122,7 +122,7 @@ export class FetchGroup {
 
   private find(row: number, topicGeneration: number): Partition | number {
     return this.reader.onlyOfLeaders
-      ? this.source.find(row, topicGeneration)
+      ? this.source.find(row, topicGeneration, !this.isOfFollower)
       : this.source.findReplica(row, topicGeneration);
   }
 
@@ -255,6 +255,8 @@ export class FetchGroup {
       return null;
     }
     if (this.reader.rack !== 0) {
+      // The choice rests on what the followers last said about their logs.
+      partition.rest.rouse();
       const preferred = partition.leadership?.preferredReplica(this.reader.rack, fetchOffset) ?? -1;
       words[at + fetchEntry.preferredReplica] = preferred;
       if (preferred >= 0) return null;

@@ -18,6 +18,8 @@ import { askWhereToBegin, type ToldStart, toldOfTier } from './tier-start.ts';
 export interface LeaderConnection extends RequestSender {
   /** Ends the requests under way without an answer. */
   interrupt(): void;
+  /** Has the leader answer a waiting request at once. False: this leader cannot be asked for that. */
+  hurry?(): boolean;
 }
 
 export interface FetcherSettings {
@@ -79,7 +81,9 @@ export class FollowedEntry {
 }
 
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
-const firstFailureDelayMs = 20;
+export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
+  return Math.min(backoffMs, 20 * 2 ** Math.min(earlierFailures, 10));
+}
 
 /**
  * Copies partitions from one broker that leads them, one request after the other over one connection (KIP-227,
@@ -118,12 +122,15 @@ export class Fetcher {
   }
 
   /**
-   * Partitions were added or removed. A fetch that waits for the earlier partitions is interrupted, but only if one was
-   * answered since the last interruption: otherwise there would be no answer while very many partitions are added. The
-   * next fetch asks for the new partitions in any case.
+   * Partitions were added or removed. A fetch that waits for the earlier partitions is hurried. Where that is not possible
+   * it is interrupted, but only if one was answered since the last interruption: otherwise there would be no answer while
+   * very many partitions are added. The next fetch asks for the new partitions in any case.
    */
   changed(): void {
-    if (this.inFlight === 'fetch' && this.mayInterrupt && this.hasUnasked()) this.interrupt();
+    if (this.inFlight === 'fetch' && this.hasUnasked()) {
+      const isHurried = this.options.connection.hurry?.() === true;
+      if (!isHurried && this.mayInterrupt) this.interrupt();
+    }
     this.pump();
   }
 
@@ -221,7 +228,7 @@ export class Fetcher {
     const { clock, logger, leader } = this.options;
     const { backoffMs } = this.options.settings();
     if (this.failures === 0) logger.info({ leader }, 'a leader could not be fetched from');
-    const delayMs = Math.min(backoffMs, firstFailureDelayMs * 2 ** Math.min(this.failures, 10));
+    const delayMs = failureDelayMs(this.failures, backoffMs);
     this.failures += 1;
     const untilMs = clock.monotonicMs() + delayMs;
     for (const entry of this.entries.values()) entry.delayedUntilMs = Math.max(entry.delayedUntilMs, untilMs);

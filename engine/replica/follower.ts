@@ -129,7 +129,7 @@ export class FollowedPartition implements FollowedLog {
     const isSound = records === null || this.stage(records);
     partition.copyBegan();
     partition.log.submit((error) => {
-      if (error === null) partition.heardOfLeader(highWatermark, logStartOffset);
+      if (error === null) heardOfLeader(this, highWatermark, logStartOffset);
       else partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       partition.copyEnded();
       done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
@@ -226,4 +226,19 @@ export class FollowedPartition implements FollowedLog {
       else partition.truncated(from, () => ended('ok'));
     });
   }
+}
+
+/** A follower was told the leader's high watermark and log start. */
+function heardOfLeader(followed: FollowedPartition, highWatermark: number, logStartOffset: number): void {
+  const { partition, leaderEpoch } = followed;
+  const { log, published } = partition;
+  const before = log.highWatermark;
+  log.setHighWatermark(Math.min(highWatermark, log.logEndOffset));
+  partition.leaderLag = Math.max(0, highWatermark - log.logEndOffset);
+  partition.rest.levelEpoch = highWatermark === log.logEndOffset ? leaderEpoch : -1;
+  const start = Math.min(logStartOffset, log.highWatermark);
+  if (start > log.logStartOffset && log.deleteRecordsBefore(start)) published.start();
+  published.end();
+  partition.delays?.logChanged();
+  if (log.highWatermark > before) partition.watches.tell();
 }

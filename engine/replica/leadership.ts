@@ -158,6 +158,17 @@ export class Leadership {
     return true;
   }
 
+  /**
+   * The followers in sync were not asked to fetch for a while. Each was caught up when it was last heard of, and its
+   * time to fetch begins there.
+   */
+  endRest(heardMs: (id: NodeId) => number): void {
+    for (const follower of this.followers.values()) {
+      if (!this.maximalIsr.includes(follower.id)) continue;
+      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, heardMs(follower.id));
+    }
+  }
+
   private isCurrentEpoch(id: NodeId, brokerEpoch: number): boolean {
     if (brokerEpoch === -1) return true;
     const current = this.brokers.activeEpoch(id);

@@ -20,14 +20,15 @@ import type { MovingLog } from './moving-log.ts';
 import type { PartitionIdentity } from './partition-identity.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
+import { Rest } from './sleep/rest.ts';
 import { ReplicationThrottle } from './throttle.ts';
 import { WaitingAppends } from './waiting-appends.ts';
 import { type DeletionDone, WaitingDeletions } from './waiting-deletions.ts';
 import { Watches } from './watches.ts';
 
 /**
- * A partition with a replica on this shard. The object is made for the first request, or because there are other
- * replicas; then its log is opened. Everything happens on this thread, one event after the other. Requests wait while
+ * A partition with a replica on this shard. The object is made for the first request, or because the replica has to
+ * fetch; then its log is opened. Everything happens on this thread, one event after the other. Requests wait while
  * the log is being opened, and while a new leader has not yet written what it copied as a follower.
  */
 export class Partition implements AppendTarget {
@@ -36,6 +37,7 @@ export class Partition implements AppendTarget {
   /** Fetches that wait for records: those of consumers below the high watermark, those of followers for any. */
   readonly watches = new Watches();
   readonly followerWatches = new Watches();
+  readonly rest: Rest = new Rest(this);
   role: 'leader' | 'follower' = 'follower';
   leaderEpoch = -1;
   ledSinceMs = 0;
@@ -122,9 +124,12 @@ export class Partition implements AppendTarget {
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.watches.isEmpty || !this.unreplicated.isEmpty) return false;
     if (this.move !== null || !this.deletions.isEmpty || this.delays?.isIdle === false) return false;
-    // A partition with other replicas is always being copied to or from them.
-    if (!this.queue.isIdle || this.role === 'follower' || this.leadership !== null) return false;
+    if (!this.queue.isIdle || (this.hasOtherReplicas && !this.rest.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
+  }
+
+  get hasOtherReplicas(): boolean {
+    return this.role === 'follower' || this.leadership !== null;
   }
 
   /** Records cannot be deleted from the start of a topic that is only compacted. */
@@ -141,6 +146,7 @@ export class Partition implements AppendTarget {
   /** DeleteRecords: `done` when all live replicas have deleted the records, and no crash can bring them back. */
   deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
     if (this.log.deleteRecordsBefore(offset)) this.published.start();
+    this.rest.rouse();
     this.delays?.logChanged();
     this.host.writeCheckpoints('log-starts', () => {
       if (this.refused() !== 0) done(this.refusal, -1);
@@ -174,6 +180,7 @@ export class Partition implements AppendTarget {
       this.configureLog(log);
       if (this.role === 'leader') this.beginTerm();
       else this.published.end();
+      this.rest.look();
     }
     this.gate.open();
   }
@@ -283,7 +290,7 @@ export class Partition implements AppendTarget {
   /** Removes replicas from the ISR that have been behind for too long; to be called now and then. */
   shrinkIsr(): void {
     const { leadership } = this;
-    if (leadership === null || !this.isOnline || this.role !== 'leader') return;
+    if (leadership === null || !this.isOnline || this.role !== 'leader' || this.rest.isResting) return;
     if (leadership.shrinking(this.log.logEndOffset, this.host.clock.monotonicMs()) !== null) this.askForIsr();
   }
 
@@ -439,19 +446,6 @@ export class Partition implements AppendTarget {
     if (this.published.lost()) this.host.logLost(this.identity.row);
   }
 
-  /** A follower was told the leader's high watermark and log start. */
-  heardOfLeader(highWatermark: number, logStartOffset: number): void {
-    const { log } = this;
-    const before = log.highWatermark;
-    log.setHighWatermark(Math.min(highWatermark, log.logEndOffset));
-    this.leaderLag = Math.max(0, highWatermark - log.logEndOffset);
-    const start = Math.min(logStartOffset, log.highWatermark);
-    if (start > log.logStartOffset && log.deleteRecordsBefore(start)) this.published.start();
-    this.published.end();
-    this.delays?.logChanged();
-    if (log.highWatermark > before) this.watches.tell();
-  }
-
   /** From now on every request is answered with `code`. */
   goOffline(code: number): void {
     if (this.refusal !== 0) return;
@@ -480,6 +474,7 @@ export class Partition implements AppendTarget {
       log.setHighWatermark(leadership.highWatermark(log.logEndOffset, before, minInsyncReplicas, nowMs));
       const isEnough = leadership.maximalIsr.length >= leadership.effectiveMinIsr(minInsyncReplicas);
       if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+      if (this.rest.isResting) this.rest.look();
     }
     this.published.end();
     this.delays?.logChanged();

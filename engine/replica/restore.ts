@@ -58,7 +58,8 @@ export function restoreStep(partition: Partition, step: RestoreStep, done: Done)
   log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }
 
-function answerOf({ leadership }: Partition, endOffset: number): RestoreAnswer {
+function answerOf({ leadership, rest }: Partition, endOffset: number): RestoreAnswer {
+  rest.rouse();
   const isBehind = (id: number): boolean => (leadership?.followers.get(id)?.endOffset ?? endOffset) < endOffset;
   return { errorCode: 0, errorMessage: null, endOffset, isReplicated: leadership?.maximalIsr.some(isBehind) !== true };
 }

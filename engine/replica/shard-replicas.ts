@@ -1,15 +1,17 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex, TopicRow } from '../base/brands.ts';
-import { type Disk, DiskError, type DiskErrorCode } from '../base/disk.ts';
+import type { Disk } from '../base/disk.ts';
 import { futureDirectoryName, partitionDirectoryName } from '../log/file-names.ts';
 import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
+import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
 import { shardOf } from '../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
+import { flushAndClose, logFailed } from './close-log.ts';
 import { DirectoryChoice } from './directory-choice.ts';
 import type { PartitionSource } from './fetch-group.ts';
 import type { ReplicaHost } from './host.ts';
@@ -19,6 +21,8 @@ import { LogRetirement } from './log-retirement.ts';
 import { NameLocks } from './name-locks.ts';
 import { Partition } from './partition.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
+import type { SleepOptions } from './sleep/sleep-options.ts';
+import { Sleepers } from './sleep/sleepers.ts';
 
 export interface ShardReplicasOptions {
   readonly nodeId: NodeId;
@@ -31,6 +35,8 @@ export interface ShardReplicasOptions {
   readonly directories: readonly LogDirectory[];
   /** Copies partitions from the nodes that lead them. */
   readonly followers?: Followers;
+  /** Without it, partitions with other replicas are always open. */
+  readonly sleep?: SleepOptions;
 }
 
 /** Copies partitions that other nodes lead. */
@@ -40,13 +46,16 @@ export interface Followers {
   remove(row: PartitionRow): void;
 }
 
-/** After these errors nothing in a directory can be relied on. */
-const fatalCodes: readonly DiskErrorCode[] = ['EIO', 'ENOSPC', 'EROFS', 'ESHORT'];
+/** In place of the time of the last use: only other replicas have needed the partition, which keeps it open no longer. */
+export const usedByReplicasMs = -Number.MAX_VALUE;
 
 /** The partitions of one shard. A partition without traffic is only a row of the shared tables. */
 export class ShardReplicas implements PartitionSource {
   /** The monotonic time by which idle partitions are found; set about once a second. */
   nowMs = 0;
+  /** A partition is idle after this time; set with `nowMs`. */
+  idleMs = Number.POSITIVE_INFINITY;
+  readonly sleepers: Sleepers | undefined;
   private readonly options: ShardReplicasOptions;
   private readonly partitions = new Map<PartitionRow, Partition>();
   /** Partitions in unclean directories whose logs this process has closed itself: they open without recovery. */
@@ -87,6 +96,7 @@ export class ShardReplicas implements PartitionSource {
       isCurrent: (partition) => this.partitions.get(partition.identity.row) === partition,
       isAssigned: (row, directory) => !host.moves.areDirectoriesAssigned() || this.choice.assigned(row) === directory,
     });
+    this.sleepers = options.sleep && new Sleepers(this, options, options.sleep);
   }
 
   get directories(): readonly LogDirectory[] {
@@ -110,6 +120,15 @@ export class ShardReplicas implements PartitionSource {
     return this.partitions.has(row);
   }
 
+  peek(row: PartitionRow): Partition | undefined {
+    return this.partitions.get(row);
+  }
+
+  /** Whether it is known where the row's log lies, and partitions may be opened without a request. */
+  hasStarted(row: PartitionRow): boolean {
+    return row < this.startedRows && !this.isClosing;
+  }
+
   /** Whether the row's log has to be recovered before it serves. */
   needsRecovery(row: PartitionRow): boolean {
     const directory = this.options.directories[this.options.metadata.runtime.logDirectory(row)];
@@ -117,31 +136,26 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /** The partition, if this shard leads it, or the error code of the answer. */
-  find(row: PartitionRow, topicGeneration: number): Partition | number {
-    const found = this.findReplica(row, topicGeneration);
+  find(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
+    const found = this.findReplica(row, topicGeneration, isForClient);
+    if (!isForClient && typeof found !== 'number') found.rest.fetched(this.nowMs);
     if (typeof found === 'number' || found.role === 'leader' || found.isToLead) return found;
     return errorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   /** The partition, if this shard has a replica of it, or the error code of the answer. */
-  findReplica(row: PartitionRow, topicGeneration: number): Partition | number {
+  findReplica(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const known = this.partitions.get(row);
     if (known !== undefined && known.identity.topicGeneration === topicGeneration && known.isNamed) {
-      known.lastUsedMs = this.nowMs;
+      if (isForClient) known.lastUsedMs = this.nowMs;
       return known;
     }
     const { partitions } = this.options.metadata;
     const isCurrent = partitions.topicGeneration(row) === topicGeneration && partitions.isLive(row);
-    const isReplica = partitions.leader(row) === this.options.nodeId || this.follows(row);
-    if (isCurrent && !isReplica) return errorCode.NOT_LEADER_OR_FOLLOWER;
+    if (isCurrent && !partitions.hasReplica(row, this.options.nodeId)) return errorCode.NOT_LEADER_OR_FOLLOWER;
     const found = this.open(row, topicGeneration);
-    if (typeof found !== 'number') found.lastUsedMs = this.nowMs;
+    if (typeof found !== 'number') found.lastUsedMs = isForClient ? this.nowMs : usedByReplicasMs;
     return found;
-  }
-
-  private follows(row: PartitionRow): boolean {
-    const { partitions } = this.options.metadata;
-    return partitions.replicas(row).includes(this.options.nodeId);
   }
 
   /** Like `find`, but for upkeep: it does not count as use, and works on any replica. */
@@ -172,7 +186,7 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /**
-   * The node's logs were found. Opens those with other replicas, to copy to or from them, and those that were being
+   * The node's logs were found. Opens those with other replicas, to compare them with these, and those that were being
    * moved. Logs that need recovery wait for their turn (`recovered`). `directoryIds`: the ids of the log directories,
    * as far as they are known. This is work for `Slices`.
    */
@@ -197,43 +211,62 @@ export class ShardReplicas implements PartitionSource {
     if (!this.owns(row)) return;
     const isMoving = runtime.futureDirectory(row) >= 0;
     if (!isMoving && this.needsRecovery(row)) this.unrecovered.add(row);
-    this.update(row);
+    this.update(row, true);
     if (isMoving) this.open(row, partitions.topicGeneration(row));
   }
 
-  /** A log was recovered and is open. If the partition has other replicas it stays open. */
-  recovered(partition: Partition): void {
-    const { row } = partition.identity;
-    if (this.options.metadata.partitions.replicaCount(row) === 1) return;
-    partition.lastUsedMs = this.nowMs;
-    this.update(row);
+  /** A log was recovered and is open. If the partition has other replicas, it is compared with them now or later. */
+  recovered({ identity: { row } }: Partition): void {
+    if (this.mustOpen(row, true)) this.wake(row);
   }
 
   /**
    * A published image changed the leader or the replicas. A partition without an object sees that when the object is
-   * made.
+   * made. `isFirstLook`: the thread has just started.
    */
-  update(row: PartitionRow): void {
-    const { partitions } = this.options.metadata;
+  update(row: PartitionRow, isFirstLook = false): void {
     this.moves.imageChanged(row);
-    const { nodeId } = this.options;
-    let partition = this.partitions.get(row);
-    if (partition === undefined) {
-      const isWanted = (partitions.replicaCount(row) > 1 || this.choice.isLost(row)) && !this.unrecovered.has(row);
-      const isReplica = partitions.leader(row) === nodeId || this.follows(row);
-      if (!isWanted || row >= this.startedRows || this.isClosing || !isReplica) return;
-      const opened = this.findReplica(row, partitions.topicGeneration(row));
-      if (typeof opened === 'number') return;
-      partition = opened;
-    }
+    this.sleepers?.imageChanged(row);
+    const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isFirstLook));
+    const partition = this.partitions.get(row) ?? (isWanted() ? this.openForReplicas(row) : undefined);
     // Read all at once, because the row may already be written for the next image.
-    const term = partitions.termOf(row);
+    if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.termOf(row));
+  }
+
+  /** Opens a replica, and has it fetch if it is a follower. An open one begins to lead only by `update`. */
+  wake(row: PartitionRow): void {
+    const partition = this.mayOpen(row) ? this.openForReplicas(row) : undefined;
+    if (partition === undefined) return;
+    const term = this.options.metadata.partitions.termOf(row);
+    if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
+  }
+
+  private mayOpen(row: PartitionRow): boolean {
+    const { metadata, nodeId } = this.options;
+    return this.hasStarted(row) && !this.unrecovered.has(row) && metadata.partitions.hasReplica(row, nodeId);
+  }
+
+  private mustOpen(row: PartitionRow, isFirstLook: boolean): boolean {
+    const hasOthers = this.options.metadata.partitions.replicaCount(row) > 1;
+    return hasOthers && this.sleepers?.followers.mustOpen(row, isFirstLook) !== false;
+  }
+
+  private openForReplicas(row: PartitionRow): Partition | undefined {
+    const found = this.findReplica(row, this.options.metadata.partitions.topicGeneration(row), false);
+    return typeof found === 'number' ? undefined : found;
+  }
+
+  private takeRole(partition: Partition, term: PartitionTerm): void {
+    const { nodeId, followers } = this.options;
+    const { row } = partition.identity;
     if (term.leader === nodeId) {
-      this.options.followers?.remove(row);
+      followers?.remove(row);
       partition.lead(term);
+      this.sleepers?.leads(partition, term.replicas);
     } else if (term.replicas.includes(nodeId)) {
       partition.follow(term.leaderEpoch);
-      this.options.followers?.follow(partition, term.leader);
+      this.sleepers?.follows(partition);
+      followers?.follow(partition, term.leader);
     } else this.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, () => {});
   }
 
@@ -256,6 +289,8 @@ export class ShardReplicas implements PartitionSource {
     const { row } = partition.identity;
     if (this.partitions.get(row) !== partition || !partition.isIdle || this.isClosing) return false;
     this.partitions.delete(row);
+    // A fetch that still holds the object must not change the ISR through it.
+    if (partition.hasOtherReplicas) partition.goOffline(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.closeLog(partition, done);
     return true;
   }
@@ -263,7 +298,7 @@ export class ShardReplicas implements PartitionSource {
   private closeLog(partition: Partition, done: () => void): void {
     this.closing.add(partition);
     this.names.run(partition.name, (release) => {
-      this.flushAndClose(partition, (failed) => {
+      flushAndClose(partition, this.moves, (failed) => {
         if (failed) this.failedClosings.add(partition.logDirectory);
         const { row } = partition.identity;
         const directory = this.options.directories[partition.logDirectory];
@@ -292,6 +327,7 @@ export class ShardReplicas implements PartitionSource {
     const code = removed.topicDeleted ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.NOT_LEADER_OR_FOLLOWER;
     this.partitions.delete(removed.row);
     this.options.followers?.remove(removed.row);
+    this.sleepers?.forget(removed.row);
     this.closedHere.delete(removed.row);
     this.unrecovered.delete(removed.row);
     partition?.forget(code);
@@ -337,6 +373,7 @@ export class ShardReplicas implements PartitionSource {
    */
   *close(done: (failedDirectories: ReadonlySet<number>) => void): Generator<void> {
     this.isClosing = true;
+    this.sleepers?.followers.close();
     const open = [...this.partitions.values()];
     const failedDirectories = new Set<number>();
     let left = open.length + 1;
@@ -362,46 +399,12 @@ export class ShardReplicas implements PartitionSource {
   private closeOpen(partition: Partition, failedDirectories: Set<number>, closed: () => void): void {
     partition.endAppends(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.names.run(partition.name, (release) => {
-      this.flushAndClose(partition, (failed) => {
+      flushAndClose(partition, this.moves, (failed) => {
         if (failed || !partition.hasLog) failedDirectories.add(partition.logDirectory);
         release();
         closed();
       });
     });
-  }
-
-  private flushAndClose(partition: Partition, closed: (failed: boolean) => void): void {
-    if (!partition.hasLog) {
-      closed(false);
-      return;
-    }
-    this.moves.close(partition, (failed) =>
-      this.flushAndCloseLog(partition, (logFailed) => closed(failed || logFailed)),
-    );
-  }
-
-  private flushAndCloseLog(partition: Partition, closed: (failed: boolean) => void): void {
-    partition.published.closing();
-    partition.delays?.close();
-    const { log } = partition;
-    // A flush covers only what is written, so staged batches are written first. If that fails, the flush fails too.
-    log.submit(() =>
-      log.flushForClose((flushError) => {
-        if (flushError === null) partition.published.recoveryPoint();
-        log.close((closeError) => {
-          const error = flushError ?? closeError;
-          if (error !== null) this.logFailed(partition, partition.disk, error, 'a log could not be closed');
-          closed(error !== null);
-        });
-      }),
-    );
-  }
-
-  private logFailed(partition: Partition, disk: Disk | undefined, error: Error, message: string): void {
-    // For a directory that went offline one line has been logged already.
-    if (disk?.isOnline() === true) this.options.host.logger.error({ err: error, partition: partition.name }, message);
-    if (error instanceof DiskError && fatalCodes.includes(error.code))
-      disk?.fail(`${partition.name}: ${error.message}`);
   }
 
   private make(row: PartitionRow, topicRow: TopicRow, topicGeneration: number): Partition {
@@ -417,6 +420,7 @@ export class ShardReplicas implements PartitionSource {
     const partition = new Partition(identity, host, metadata.runtime);
     this.partitions.set(row, partition);
     this.unrecovered.delete(row);
+    this.sleepers?.made(partition);
     const term = metadata.partitions.termOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
@@ -481,7 +485,7 @@ export class ShardReplicas implements PartitionSource {
 
   private notOpened(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
     const { row } = partition.identity;
-    this.logFailed(partition, directory.disk, error, 'a log could not be opened');
+    logFailed(partition, directory.disk, error, 'a log could not be opened');
     if (this.partitions.get(row) === partition) {
       // The log is not known to be broken, or has no files: the next request tries again.
       if (isNew || !(error instanceof LogError)) this.partitions.delete(row);

@@ -10,7 +10,7 @@ import { Writer } from '../protocol/writer.ts';
 import { RpcClient } from '../rpc/rpc-client.ts';
 import type { RpcLogIn } from '../rpc/rpc-log-in.ts';
 import { ServedVersions } from '../rpc/served-versions.ts';
-import type { Connect } from './partitions/replica-fetchers.ts';
+import type { Connect } from './partitions/broker-connection.ts';
 
 export interface BrokerCallsOptions {
   readonly nodeId: NodeId;

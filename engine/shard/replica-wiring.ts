@@ -51,6 +51,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
     },
     directories,
     ...(replication.fetchers === undefined ? {} : { followers: replication.fetchers }),
+    ...(replication.sleep === undefined ? {} : { sleep: replication.sleep }),
     host: {
       replication: replication.host,
       moves: moveBounds(start, self, config, directories.length, parts.cluster),

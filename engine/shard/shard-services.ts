@@ -142,11 +142,12 @@ function callsOfController(
 
 function questionsToOwners({
   questions,
-}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
+}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askCalls' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
   return {
     askPartition: (owner, question, answered) => {
       questions.ask(owner, question, answered);
     },
+    askCalls: (shard, question, answered) => questions.ask(shard, question, answered),
     askGroups: (owner, question, answered) =>
       questions.ask(owner, question, (answer) => answered(answer as GroupAnswer | undefined)),
     askTransactions: (owner, question, answered) => {

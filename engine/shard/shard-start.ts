@@ -24,8 +24,8 @@ import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import type { ControlCodec } from '../threads/mesh.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 import type { ThreadMemory } from '../threads/thread-memory.ts';
+import type { Connect } from './partitions/broker-connection.ts';
 import type { AskVolumeSpace } from './partitions/log-directory-views.ts';
-import type { Connect } from './partitions/replica-fetchers.ts';
 import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
 

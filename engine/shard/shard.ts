@@ -8,6 +8,7 @@ import type { PartitionQuestion } from '../broker/partition-questions.ts';
 import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
+import type { CallQuestion } from '../broker/wake-calls.ts';
 import type { ConnectionAdmission, Connections } from '../connections/connections.ts';
 import type { MovedConnection } from '../connections/moved-connection.ts';
 import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
@@ -35,7 +36,7 @@ import { ShardTopics } from './groups/shard-topics.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
-import { answerPartitionQuestion } from './partitions/partition-questions.ts';
+import { answerCallQuestion, answerPartitionQuestion } from './partitions/partition-questions.ts';
 import { PartitionUpkeep } from './partitions/partition-upkeep.ts';
 import { Questions } from './partitions/questions.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
@@ -61,6 +62,7 @@ import { ShardWatch, type WatchQuestion } from './watch/shard-watch.ts';
 /** What other threads ask this one. */
 type Question =
   | PartitionQuestion
+  | CallQuestion
   | GroupQuestion
   | TransactionQuestion
   | MarkerQuestion
@@ -315,7 +317,8 @@ export class Shard {
   private createReplication(): ShardReplication {
     const { start, environment, config, metrics } = this;
     const cluster = (): ClusterView => this.cluster;
-    return new ShardReplication({ start, environment, config, metrics, cluster, forwarder: () => this.forwarder });
+    const forwarder = (): Forwarder => this.forwarder;
+    return new ShardReplication({ start, environment, config, metrics, cluster, forwarder, shard: this });
   }
 
   private createReplicas(): ShardReplicas {
@@ -478,6 +481,7 @@ export class Shard {
 
   private answer(question: Question | WatchQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
     if (question.kind === 'watch') return this.watch.answer(question, answer);
+    if (question.kind === 'calls') return answerCallQuestion(this.replicas, question, answer);
     if (question.kind === 'groups') return this.groups.ask(question, answer);
     if (question.kind === 'share') return this.shares.answer(question, answer);
     if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);

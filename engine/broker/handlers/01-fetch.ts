@@ -107,6 +107,7 @@ function serve(
   const finish = (): void => {
     isDone = true;
     request.peer.onClose = undefined;
+    request.peer.hurry = undefined;
     try {
       answer(request, services, context, targets, errors);
     } catch (error) {
@@ -144,6 +145,7 @@ function serve(
   // Not a function made here: V8 would keep each one, with all that the request refers to, until it collects the whole
   // heap, and each small collection would copy them.
   if (!isDone) request.peer.onClose = started.cancel;
+  if (!isDone) request.peer.hurry = started.hurry;
   return true;
 }
 

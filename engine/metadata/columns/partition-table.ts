@@ -116,6 +116,10 @@ export class PartitionTable {
     return this.listAt(this.table.readInt32(row, partitionColumn.replicas));
   }
 
+  isInSync(row: PartitionRow, node: NodeId): boolean {
+    return this.listContains(this.table.readInt32(row, partitionColumn.isr), node);
+  }
+
   isrCount(row: PartitionRow): number {
     return this.bytes.int32Count(this.table.readInt32(row, partitionColumn.isr));
   }

@@ -7,7 +7,7 @@ import { FreshMap } from '../../base/fresh-map.ts';
 import { limits } from '../../base/limits.ts';
 import { Roster } from '../../base/roster.ts';
 import { getWide, putWide } from '../../base/words.ts';
-import type { FetchCall, FetchPort, FetchTarget } from '../../broker/ports.ts';
+import type { FetchCall, FetchPort, FetchTarget, StartedFetch } from '../../broker/ports.ts';
 import type { PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
 import { abortedBytes, readAborted } from '../../replica/aborted-list.ts';
 import { FetchGroup, lentChunk, type PartitionSource } from '../../replica/fetch-group.ts';
@@ -67,7 +67,7 @@ export class FetchRouter implements FetchPort {
     mesh.handle(kind.fetchMore, (_link, words, position) => this.partMoved(words, position));
   }
 
-  start(call: FetchCall, resume: () => void): { readonly cancel: () => void } | false {
+  start(call: FetchCall, resume: () => void): StartedFetch | false {
     const parts = this.divide(call);
     if (parts === undefined) {
       this.waiters.add(resume);
@@ -80,7 +80,8 @@ export class FetchRouter implements FetchPort {
       routed,
       routed.begin((target) => this.hasRecords(target, call.reader)),
     );
-    return { cancel: () => this.perform(routed, routed.cancel()) };
+    const hurry = call.reader.replicaId >= 0 ? () => this.perform(routed, routed.hurry()) : undefined;
+    return { cancel: () => this.perform(routed, routed.cancel()), hurry };
   }
 
   /** Fetches that this thread leads, and parts of fetches that other threads lead. */
@@ -114,7 +115,7 @@ export class FetchRouter implements FetchPort {
   private perform(fetch: RoutedFetch, step: FetchStep): void {
     if (step === 'none') return;
     fetch.timer?.cancel();
-    const { parts, call } = fetch;
+    const { parts } = fetch;
     switch (step) {
       case 'probe':
         for (const part of parts) this.ask(fetch, part, kind.fetchProbe);
@@ -130,7 +131,7 @@ export class FetchRouter implements FetchPort {
         for (const part of parts) this.ask(fetch, part, kind.fetchRead);
         return;
       case 'wait':
-        fetch.timer = this.clock.schedule(call.maxWaitMs, () => this.perform(fetch, fetch.timeUp()));
+        fetch.timer = this.clock.schedule(fetch.waitMs, () => this.perform(fetch, fetch.timeUp()));
         return;
       case 'retryLater':
         this.clock.schedule(limits.starvedFetchMs, () => this.perform(fetch, fetch.retry()));

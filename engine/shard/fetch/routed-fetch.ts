@@ -50,7 +50,7 @@ export const newPart = {
  * - sizes: ask the busy parts how large their first batches are
  * - readAtOnce: have every part look and read in one go
  * - read: have every part read within its budgets
- * - wait: call `timeUp` after the fetch's longest wait
+ * - wait: call `timeUp` after `waitMs`
  * - retryLater: call `retry` when there may be memory again
  * - cancel: end what the parts watch, then finish
  * - finish: hand the results over
@@ -126,6 +126,16 @@ export class RoutedFetch implements Listed {
     part.readable = readable;
     part.mustAnswer = mustAnswer;
     return this.state === 'waiting' ? this.readIfEnough() : 'none';
+  }
+
+  get waitMs(): number {
+    return this.timedOut ? 0 : this.call.maxWaitMs;
+  }
+
+  /** The reader wants the answer without more waiting. It is not given within this event. */
+  hurry(): FetchStep {
+    this.timedOut = true;
+    return this.state === 'waiting' ? 'wait' : 'none';
   }
 
   timeUp(): FetchStep {

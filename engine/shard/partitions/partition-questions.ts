@@ -7,6 +7,7 @@ import type {
   DeleteRecordsItem,
   EpochEndAnswer,
   EpochEndItem,
+  JoinItem,
   ListOffsetsAnswer,
   ListOffsetsItem,
   LogSizeAnswer,
@@ -15,6 +16,7 @@ import type {
   ProducersAnswer,
   ProducersItem,
 } from '../../broker/partition-questions.ts';
+import type { CallQuestion } from '../../broker/wake-calls.ts';
 import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { restoreRefusal } from '../../protocol/restore-fields.ts';
@@ -73,7 +75,27 @@ export function answerPartitionQuestion(
     case 'alterLogDirs':
       alterLogDirs(replicas, question.items, answer);
       break;
+    case 'joins':
+      answer(question.items.map((item) => join(replicas, item, question.follower, question.brokerEpoch)));
+      break;
   }
+}
+
+/** The result cancels a wait. */
+export function answerCallQuestion(
+  { sleepers }: ShardReplicas,
+  { step, follower, cursor }: CallQuestion,
+  answer: (answer: unknown) => void,
+): (() => void) | undefined {
+  if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => answer(true));
+  answer(sleepers?.calls.read(follower, cursor));
+  return undefined;
+}
+
+function join({ metadata, sleepers }: ShardReplicas, item: JoinItem, follower: number, brokerEpoch: number): boolean {
+  const { row, topicGeneration, leaderEpoch } = item;
+  const isCurrent = metadata.partitions.isLive(row) && metadata.partitions.topicGeneration(row) === topicGeneration;
+  return isCurrent && sleepers?.join(row, leaderEpoch, follower, brokerEpoch) === true;
 }
 
 function forEach<Item extends PartitionItem, Answer>(

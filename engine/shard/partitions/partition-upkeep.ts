@@ -5,7 +5,7 @@ import { upkeepLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { type ShardReplicas, usedByReplicasMs } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
 /**
@@ -51,14 +51,27 @@ export class PartitionUpkeep {
     this.logger = logger;
     this.shards = shards;
     const now = clock.monotonicMs();
-    replicas.nowMs = now;
+    this.tellTime(now);
     replicas.directories.forEach(({ isClean }, index) => {
       if (!isClean) this.unrecovered.add(index);
     });
     const firstMs = config.number('log.initial.task.delay.ms');
     this.nextRetentionMs = now + Math.min(firstMs, config.number('log.retention.check.interval.ms'));
     this.nextExpiryMs = now + config.number('producer.id.expiration.check.interval.ms');
-    this.nextIdleCheckMs = now + upkeepLimits.idleCheckMs;
+    this.nextIdleCheckMs = now + this.idleCheckMs;
+  }
+
+  /** If very many partitions are open, they are idle after a shorter while. */
+  private tellTime(now: number): void {
+    const { replicas } = this;
+    const idleMs = this.config.number('millrace.partition.idle.ms');
+    const isCrowded = replicas.liveCount > upkeepLimits.livePartitions;
+    replicas.nowMs = now;
+    replicas.idleMs = isCrowded ? Math.min(idleMs, upkeepLimits.crowdedIdleMs) : idleMs;
+  }
+
+  private get idleCheckMs(): number {
+    return Math.min(upkeepLimits.idleCheckMs, this.replicas.idleMs);
   }
 
   /** Directories that still hold logs in need of recovery. */
@@ -115,7 +128,7 @@ export class PartitionUpkeep {
 
   tick(): void {
     const now = this.clock.monotonicMs();
-    this.replicas.nowMs = now;
+    this.tellTime(now);
     this.noticeOffline();
     if (now >= this.nextRetentionMs && !this.isWalking) {
       this.nextRetentionMs = now + this.config.number('log.retention.check.interval.ms');
@@ -147,7 +160,7 @@ export class PartitionUpkeep {
       yield* this.each((partition) => partition.log.removeExpiredProducers(this.clock.wallMs()));
     }
     if (now >= this.nextIdleCheckMs) {
-      this.nextIdleCheckMs = now + upkeepLimits.idleCheckMs;
+      this.nextIdleCheckMs = now + this.idleCheckMs;
       yield* this.closeIdle(now);
     }
   }
@@ -237,17 +250,20 @@ export class PartitionUpkeep {
     );
   }
 
-  /** Closes logs that were not used for a while; if very many are open, after a shorter while. */
+  /** Closes logs that were not used for a while. */
   private *closeIdle(now: number): Generator<void> {
-    const isCrowded = this.replicas.liveCount > upkeepLimits.livePartitions;
-    const before = now - (isCrowded ? upkeepLimits.crowdedIdleMs : upkeepLimits.idleMs);
-    let closes = 0;
+    const before = now - this.replicas.idleMs;
+    let [closes, lightCloses] = [0, 0];
     for (const partition of this.replicas.live()) {
       yield;
       const isUsed = Math.max(partition.lastUsedMs, partition.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
-      if (this.replicas.dropIdle(partition, () => {})) closes += 1;
-      if (closes >= upkeepLimits.closesPerCheck) return;
+      const { log, lastUsedMs } = partition;
+      const isLight = lastUsedMs === usedByReplicasMs && log.flushedOffset >= log.logEndOffset;
+      if (!this.replicas.dropIdle(partition, () => {})) continue;
+      if (isLight) lightCloses += 1;
+      else closes += 1;
+      if (closes >= upkeepLimits.closesPerCheck || lightCloses >= upkeepLimits.lightClosesPerCheck) return;
     }
   }
 }

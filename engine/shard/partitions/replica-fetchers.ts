@@ -1,38 +1,25 @@
 import type { NodeId, Offset, PartitionRow } from '../../base/brands.ts';
-import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
-import { limits, rpcLimits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Transport, TransportEvents } from '../../base/transport.ts';
-import type { ClusterView } from '../../metadata/delta.ts';
-import { Fetcher, type FetcherSettings, type LeaderConnection } from '../../replica/fetcher.ts';
+import { Fetcher, type FetcherSettings } from '../../replica/fetcher.ts';
 import { FollowedPartition } from '../../replica/follower.ts';
 import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Followers } from '../../replica/shard-replicas.ts';
-import { RpcClient } from '../../rpc/rpc-client.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
 import { FetcherPlaces } from './fetcher-places.ts';
 
-/** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
-export type Connect = (host: string, port: number, events: TransportEvents, connected: () => void) => Transport;
-
-export interface ReplicaFetchersOptions {
-  readonly nodeId: NodeId;
-  readonly clock: Clock;
+export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly logger: Logger;
   readonly checksum: Checksum;
-  readonly connect: Connect;
-  readonly logIn?: RpcLogIn | undefined;
-  /** The listener by which brokers talk to each other. */
-  readonly listener: string;
-  cluster(): ClusterView;
   /** The epoch of this broker's registration; -1 if it has none. */
   brokerEpoch(): Offset;
   settings(): FetcherSettings;
   readonly quota: ReplicationQuota;
   /** How many fetchers this thread has for each leader, if none of them gets too many partitions. */
   fetchersPerLeader(): number;
+  /** Whether the broker answers a waiting fetch at once when another request follows it. */
+  canBeHurried(leader: NodeId): boolean;
 }
 
 interface Following {
@@ -44,9 +31,6 @@ interface Following {
   /** The number of its fetcher in the group. */
   readonly place: number;
 }
-
-/** Room for what surrounds the records in an answer. */
-const answerOverheadBytes = 1024 * 1024;
 
 /** The fetchers of one shard: some for each broker that leads partitions which this shard follows. */
 export class ReplicaFetchers implements Followers {
@@ -161,57 +145,12 @@ export class ReplicaFetchers implements Followers {
       settings,
       brokerEpoch,
       quota,
-      connection: new BrokerConnection(this.options, leader),
+      connection: new BrokerConnection(this.options, leader, {
+        sharesBuffer: true,
+        canBeHurried: () => this.options.canBeHurried(leader),
+      }),
     });
     this.fetchers.set(key, made);
     return made;
-  }
-}
-
-/** The connection to one broker, at the address that the last image gives. */
-class BrokerConnection implements LeaderConnection {
-  private readonly options: ReplicaFetchersOptions;
-  private readonly leader: NodeId;
-  private client: RpcClient | undefined;
-  private address = '';
-
-  constructor(options: ReplicaFetchersOptions, leader: NodeId) {
-    this.options = options;
-    this.leader = leader;
-  }
-
-  send(
-    apiKey: number,
-    version: number,
-    body: Uint8Array,
-    timeoutMs: number,
-    answered: (answer: Uint8Array | null) => void,
-  ): void {
-    const { cluster, listener, clock, connect, nodeId, logIn } = this.options;
-    const broker = cluster().brokers.find(({ id }) => id === this.leader);
-    const endpoint = broker?.endpoints.find((each) => each.listener === listener);
-    if (endpoint === undefined) {
-      clock.schedule(0, () => answered(null));
-      return;
-    }
-    const { host, port } = endpoint;
-    const address = `${host}:${port}`;
-    if (address !== this.address) this.interrupt();
-    this.address = address;
-    this.client ??= new RpcClient({
-      connect: (events, connected) => connect(host, port, events, connected),
-      clock,
-      clientId: `broker-${nodeId}-fetcher`,
-      maxResponseBytes: limits.oversizeBytes + answerOverheadBytes,
-      // The next request is sent only when everything in the answer has been written.
-      keptAnswerBytes: rpcLimits.keptAnswerBytes,
-      logIn,
-    });
-    this.client.send(apiKey, version, body, timeoutMs, answered);
-  }
-
-  interrupt(): void {
-    this.client?.close();
-    this.client = undefined;
   }
 }

@@ -11,10 +11,12 @@ import type { ReplicationHost } from '../../replica/host.ts';
 import { IsrChanges } from '../../replica/isr-changes.ts';
 import type { BrokerStates } from '../../replica/leadership.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { SleepOptions } from '../../replica/sleep/sleep-options.ts';
 import { nodeLogIn, type RpcLogIn } from '../../rpc/rpc-log-in.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import { BrokerConnection } from './broker-connection.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { NodeQuota } from './replication-quotas.ts';
 
@@ -23,6 +25,8 @@ export interface ReplicationParts {
   readonly environment: ShardEnvironment;
   readonly config: ShardConfig;
   readonly metrics: Metrics;
+  /** These parts of it are made later. */
+  readonly shard: { readonly replicas: ShardReplicas; readonly slices: Slices };
   forwarder(): Forwarder;
   cluster(): ClusterView;
 }
@@ -72,6 +76,7 @@ export class ShardReplication {
   /** How this shard logs in at other brokers. */
   readonly logIn: RpcLogIn;
   readonly fetchers: ReplicaFetchers | undefined;
+  readonly sleep: SleepOptions | undefined;
   private readonly config: ShardConfig;
   private readonly clock: Clock;
   private nextShrinkMs = 0;
@@ -106,27 +111,33 @@ export class ShardReplication {
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
       lines: new PartitionLines(logger, clock),
     };
-    this.fetchers =
-      connect === undefined
-        ? undefined
-        : new ReplicaFetchers({
-            nodeId,
-            clock,
-            logger,
-            checksum,
-            connect,
-            logIn: this.logIn,
-            listener: config.fixed.interBrokerListenerName,
-            cluster,
-            brokerEpoch,
-            settings: () => fetcherSettings(config),
-            quota: followerQuota,
-            fetchersPerLeader: () => Math.max(1, Math.ceil(config.number('num.replica.fetchers') / shards)),
-          });
+    if (connect === undefined) return;
+    const settings = () => fetcherSettings(config);
+    const route = {
+      nodeId,
+      clock,
+      connect,
+      logIn: this.logIn,
+      listener: config.fixed.interBrokerListenerName,
+      cluster,
+    };
+    this.fetchers = new ReplicaFetchers({
+      ...{ ...route, logger, checksum, brokerEpoch, settings },
+      quota: followerQuota,
+      fetchersPerLeader: () => Math.max(1, Math.ceil(config.number('num.replica.fetchers') / shards)),
+      canBeHurried: (id) => parts.shard.replicas.sleepers?.followers.isListeningTo(id) === true,
+    });
+    this.sleep = {
+      slices: () => parts.shard.slices,
+      connectionTo: (id) => new BrokerConnection(route, id, { sharesBuffer: false }),
+      brokerEpochOf: (id) => brokerEpochOf(cluster(), id),
+      settings,
+    };
   }
 
-  /** Removes replicas from ISRs that have been behind for too long. */
+  /** Lets idle partitions sleep, and removes replicas from ISRs that have been behind for too long. */
   tick(replicas: ShardReplicas, slices: Slices): void {
+    replicas.sleepers?.tick();
     const nowMs = this.clock.monotonicMs();
     if (nowMs < this.nextShrinkMs) return;
     this.nextShrinkMs = nowMs + this.config.number('replica.lag.time.max.ms') / 2;

@@ -348,6 +348,7 @@ export class FakeBroker {
         logger.error({ err: error }, 'a request failed');
         request.exchange.abort(String(error));
       },
+      askCalls: () => ({ cancel: () => {} }),
       askPartition: (owner, question, answered) => {
         this.questions.push({ owner, question });
         answered((options.answer ?? succeed)(owner, question));

@@ -24,6 +24,7 @@ millrace.metrics.otlp.headers | PASSWORD | null | | low | read-only | Headers fo
 millrace.metrics.otlp.interval.ms | INT | 60000 | [100,...] | low | read-only | How often metrics are sent to millrace.metrics.otlp.endpoint.
 millrace.metrics.partitions.max | INT | 2000 | [0,...] | low | read-only | How many partitions have metrics of their own, in no particular order, and how many partitions of groups have their lag served, the furthest behind first. Metrics tell how many are left out.
 millrace.metrics.topics.max | INT | 1000 | [0,...,100000] | low | read-only | How many topics with traffic have metrics of their own; on each shard the first topics get them. The totals count all topics.
+millrace.partition.idle.ms | LONG | 300000 | [100,...] | low | read-only | A partition that has had no record for this long sleeps: its followers stop fetching, and its logs are closed when no client has named it for as long. The next record wakes it. A shard with more than 4096 open partitions waits 130 seconds at most.
 millrace.shards.max | INT | 0 | [0,...,1024] | low | read-only | Largest number of shards that num.io.threads can ask for. 0: as many as the machine has cores.
 org.apache.kafka.sasl.oauthbearer.allowed.urls | LIST | | list | medium | read-only | The URLs from which keys and tokens of an OAuth provider may be read, files included, each written as in the key that names it. Apache Kafka takes this as a system property of its JVM.
 `;

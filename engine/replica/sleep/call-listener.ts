@@ -1,0 +1,163 @@
+import type { NodeId } from '../../base/brands.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import { apiKey } from '../../protocol/generated/api-rows.js';
+import { encodeOffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
+import { decodeOffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
+import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { Reader } from '../../protocol/reader.ts';
+import {
+  type BlankJoin,
+  type CallAnswer,
+  type CallCursor,
+  type CallPage,
+  type CallRequest,
+  callRequestField,
+  noCursor,
+  type PartitionName,
+  readCallAnswer,
+} from '../../protocol/wake-calls.ts';
+import { Writer } from '../../protocol/writer.ts';
+import { type FetcherSettings, failureDelayMs, type LeaderConnection } from '../fetcher.ts';
+
+export interface CallListenerOptions {
+  readonly nodeId: NodeId;
+  readonly clock: Clock;
+  readonly connection: LeaderConnection;
+  /** The epoch of this broker's registration; -1 if it has none. */
+  brokerEpoch(): number;
+  settings(): FetcherSettings;
+  /** Whether the leader's broker is registered and not fenced. */
+  isAlive(): boolean;
+  /** The state has become `listening` or `unserved`. */
+  found(): void;
+  /** The partition has to be fetched. */
+  called(name: PartitionName): void;
+  /** The partition has to be fetched to join the ISR. */
+  refused(name: PartitionName): void;
+}
+
+const version = 4;
+
+/** Listens to one broker's calls for the partitions that it leads, with one request that always waits there. */
+export class CallListener {
+  /** unserved: the broker never calls, because it is Apache Kafka or an older Millrace. */
+  state: 'asking' | 'listening' | 'unserved' = 'asking';
+  private readonly options: CallListenerOptions;
+  /** The partitions that are called, with the leader's shard that calls them. */
+  private readonly wanted = new Map<string, number>();
+  private cursors: CallCursor[] = [];
+  /** Grows when the listener begins again; answers to earlier requests are ignored. */
+  private round = 0;
+  private failures = 0;
+  private timer: Timer | undefined;
+
+  constructor(options: CallListenerOptions) {
+    this.options = options;
+  }
+
+  get hasCalls(): boolean {
+    return this.wanted.size > 0;
+  }
+
+  isCalled(name: PartitionName): boolean {
+    return this.wanted.has(keyOf(name));
+  }
+
+  /** Finds out whether the broker calls, with a request that every broker understands. */
+  begin(): void {
+    this.close();
+    this.send(null, (answer) => {
+      if (answer === 'unserved') {
+        this.close();
+        this.state = 'unserved';
+      } else {
+        this.state = 'listening';
+        this.listen();
+      }
+      this.options.found();
+    });
+  }
+
+  close(): void {
+    this.round += 1;
+    this.state = 'asking';
+    this.wanted.clear();
+    this.cursors = [];
+    this.timer?.cancel();
+    this.options.connection.interrupt();
+  }
+
+  /** Only while it is listening. The request ends the wait of the one before it. */
+  join(joins: readonly BlankJoin[]): void {
+    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (answer) => {
+      if (answer === 'unserved') this.failed();
+      else for (const name of answer.refused) this.options.refused(name);
+    });
+  }
+
+  private listen(): void {
+    const maxWaitMs = Math.max(this.options.settings().maxWaitMs, sleepLimits.leastListenMs);
+    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (answer) => {
+      if (answer === 'unserved' || answer.pages.some(({ shard }) => shard < 0 || shard >= sleepLimits.leaderShards)) {
+        this.failed();
+        return;
+      }
+      this.failures = 0;
+      for (const page of answer.pages) this.take(page);
+      this.listen();
+    });
+  }
+
+  private take({ shard, edition, position, calls }: CallPage): void {
+    const { wanted, cursors } = this;
+    while (cursors.length <= shard) cursors.push(noCursor);
+    if (cursors[shard]!.edition !== edition) {
+      for (const [key, caller] of wanted) if (caller === shard) wanted.delete(key);
+    }
+    cursors[shard] = { edition, position };
+    for (const call of calls) {
+      if (call.isWanted) wanted.set(keyOf(call), shard);
+      else wanted.delete(keyOf(call));
+    }
+    for (const call of calls) if (call.isWanted && this.isCalled(call)) this.options.called(call);
+  }
+
+  private send(request: CallRequest | null, answered: (answer: CallAnswer | 'unserved') => void): void {
+    const { nodeId, connection, settings } = this.options;
+    const { round } = this;
+    const writer = new Writer();
+    const unknownTaggedFields = request === null ? [] : callRequestField(request);
+    encodeOffsetForLeaderEpochRequest(writer, { replicaId: nodeId, topics: [], unknownTaggedFields }, version);
+    const timeoutMs = Math.max(settings().timeoutMs, (request?.maxWaitMs ?? 0) + 1000);
+    connection.send(apiKey.OffsetForLeaderEpoch, version, writer.toBytes(), timeoutMs, (body) => {
+      if (round !== this.round) return;
+      const answer = body === null ? null : nullWhereBroken(() => answerIn(body));
+      if (answer === null || (answer !== 'unserved' && answer.errorCode !== 0)) this.failed();
+      else answered(answer);
+    });
+  }
+
+  /** The next connection may lead to another program, so it begins with the question again. */
+  private failed(): void {
+    this.close();
+    this.beginLater(failureDelayMs(this.failures, this.options.settings().backoffMs));
+    this.failures += 1;
+  }
+
+  private beginLater(delayMs: number): void {
+    this.timer = this.options.clock.schedule(delayMs, () => {
+      if (this.options.isAlive()) this.begin();
+      else this.beginLater(sleepLimits.leastListenMs);
+    });
+  }
+}
+
+function answerIn(body: Uint8Array): CallAnswer | 'unserved' {
+  const { unknownTaggedFields } = decodeOffsetForLeaderEpochResponse(new Reader(body), version);
+  return readCallAnswer(unknownTaggedFields) ?? 'unserved';
+}
+
+function keyOf({ topicId, partition }: PartitionName): string {
+  return `${topicId}/${partition}`;
+}

@@ -1,0 +1,75 @@
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import type { Call, CallCursor, CallPage, PartitionName } from '../../protocol/wake-calls.ts';
+
+interface Entry extends Call {
+  readonly replicas: readonly NodeId[];
+}
+
+interface Waiter {
+  readonly follower: NodeId;
+  readonly moved: () => void;
+}
+
+/**
+ * The partitions of a shard whose leader wants its followers to fetch, as a list of changes. A follower that has read
+ * the list to its end knows exactly these partitions, so no call is missed, whenever the follower fell asleep.
+ */
+export class Calls {
+  private readonly shard: number;
+  private readonly wanted = new Map<PartitionRow, Entry>();
+  private entries: Entry[] = [];
+  private edition: number;
+  private readonly waiters = new Set<Waiter>();
+
+  /** `firstEdition` is positive, and differs from those of a thread that this one replaces. */
+  constructor(shard: number, firstEdition: number) {
+    this.shard = shard;
+    this.edition = firstEdition;
+  }
+
+  /** Calls these replicas, and no others. */
+  call(row: PartitionRow, { topicId, partition }: PartitionName, replicas: readonly NodeId[]): void {
+    const known = this.wanted.get(row)?.replicas;
+    if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
+    this.dismiss(row);
+    const entry = { topicId, partition, replicas, isWanted: true };
+    this.wanted.set(row, entry);
+    this.entries.push(entry);
+    for (const waiter of [...this.waiters]) {
+      if (replicas.includes(waiter.follower) && this.waiters.delete(waiter)) waiter.moved();
+    }
+  }
+
+  /** Followers hear of this with their next request. */
+  dismiss(row: PartitionRow): void {
+    const known = this.wanted.get(row);
+    if (known === undefined) return;
+    this.wanted.delete(row);
+    this.entries.push({ ...known, isWanted: false });
+    if (this.entries.length <= 2 * this.wanted.size + sleepLimits.outdatedCalls) return;
+    this.entries = [...this.wanted.values()];
+    this.edition = (this.edition % 0x7fffffff) + 1;
+  }
+
+  /** Calls `moved` once, when the follower has something to read, which may be at once. The result ends the wait. */
+  wait(follower: NodeId, cursor: CallCursor, moved: () => void): (() => void) | undefined {
+    if (cursor.edition !== this.edition || cursor.position !== this.entries.length) {
+      moved();
+      return undefined;
+    }
+    const waiter = { follower, moved };
+    this.waiters.add(waiter);
+    return () => this.waiters.delete(waiter);
+  }
+
+  read(follower: NodeId, cursor: CallCursor): CallPage {
+    const { shard, edition, entries } = this;
+    const from = cursor.edition === edition ? Math.min(Math.max(cursor.position, 0), entries.length) : 0;
+    const some = entries.slice(from, from + sleepLimits.callsPerPage);
+    const calls = some
+      .filter(({ replicas }) => replicas.includes(follower))
+      .map(({ topicId, partition, isWanted }) => ({ topicId, partition, isWanted }));
+    return { shard, edition, position: from + some.length, calls };
+  }
+}

@@ -1,0 +1,143 @@
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import type { CallCursor } from '../../protocol/wake-calls.ts';
+import type { ReplicaHost } from '../host.ts';
+import type { Partition } from '../partition.ts';
+import type { ShardReplicas, ShardReplicasOptions } from '../shard-replicas.ts';
+import { BlankLeaders } from './blank-leaders.ts';
+import { Calls } from './calls.ts';
+import type { RestKeeper } from './rest.ts';
+import type { SleepOptions } from './sleep-options.ts';
+import { SleepingFollowers } from './sleeping-followers.ts';
+
+/**
+ * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048). Nothing here says
+ * what is committed: a leader that is opened knows nothing of its followers until they fetch, as a new leader does.
+ */
+export class Sleepers implements RestKeeper {
+  readonly calls: Calls;
+  readonly followers: SleepingFollowers;
+  private readonly replicas: ShardReplicas;
+  private readonly parts: ShardReplicasOptions;
+  private readonly host: ReplicaHost;
+  private readonly options: SleepOptions;
+  private readonly blank: BlankLeaders;
+  /** When each broker last asked for calls. */
+  private readonly heardMs = new Map<NodeId, number>();
+  /** No partition that rests has had a transaction's marker since then, on the clock that all threads share. */
+  private lastMarkerMs = 0;
+  private isLooking = false;
+
+  constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
+    this.replicas = replicas;
+    this.parts = parts;
+    this.host = parts.host;
+    this.options = options;
+    this.calls = new Calls(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
+    this.followers = new SleepingFollowers(replicas, parts.host, options);
+    this.blank = new BlankLeaders(parts.metadata, parts.host);
+  }
+
+  /** The partition has a new object, which has no role yet. */
+  made(partition: Partition): void {
+    partition.rest.begin(this);
+    partition.leadership = this.blank.leadershipOf(partition.identity.row);
+    // The last object knew when transactions had ended.
+    partition.ledSinceMs = this.lastMarkerMs;
+  }
+
+  imageChanged(row: PartitionRow): void {
+    this.blank.look(row);
+  }
+
+  /** The partition leads these replicas. If it was awake as a follower, it still is. */
+  leads(partition: Partition, replicas: readonly NodeId[]): void {
+    const { identity, rest } = partition;
+    this.followers.opened(identity.row);
+    if (rest.isResting || replicas.length === 1) this.calls.dismiss(identity.row);
+    else this.calls.call(identity.row, identity, replicas);
+  }
+
+  /** The partition fetches, at least until it has heard from its present leader. */
+  follows({ identity, rest }: Partition): void {
+    rest.isResting = false;
+    this.calls.dismiss(identity.row);
+    this.followers.opened(identity.row);
+  }
+
+  /** This node no longer has the partition. */
+  forget(row: PartitionRow): void {
+    this.calls.dismiss(row);
+    this.blank.forget(row);
+    this.followers.forget(row);
+  }
+
+  roused(partition: Partition): void {
+    const { identity, leadership } = partition;
+    if (leadership === null || this.replicas.peek(identity.row) !== partition) return;
+    leadership.endRest((id) => this.heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    this.calls.call(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);
+  }
+
+  isIsrPublished({ identity, leadership }: Partition): boolean {
+    const published = this.parts.metadata.partitions.partitionEpoch(identity.row);
+    return leadership === null || (!leadership.isChanging && leadership.partitionEpoch <= published);
+  }
+
+  lingerMs(): number {
+    return Math.min(this.replicas.idleMs, sleepLimits.lingerMs);
+  }
+
+  /** A follower waits for calls: see `Calls.wait`. */
+  wait(follower: NodeId, cursor: CallCursor, moved: () => void): (() => void) | undefined {
+    if (this.host.replication.brokers.isAlive(follower)) this.heardMs.set(follower, this.host.clock.monotonicMs());
+    return this.calls.wait(follower, cursor, moved);
+  }
+
+  /** A follower without a log asks to join the ISR. False: it has to fetch, because there may be records. */
+  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): boolean {
+    const { replicas } = this;
+    if (!replicas.hasStarted(row)) return true;
+    if (replicas.isLive(row) || replicas.metadata.runtime.logDirectory(row) !== -1) return false;
+    this.blank.join(row, leaderEpoch, follower, brokerEpoch);
+    return true;
+  }
+
+  /** To be called about once a second. */
+  tick(): void {
+    this.followers.tick();
+    if (this.isLooking) return;
+    this.isLooking = true;
+    this.options.slices().run(this.lookAtAll(), () => {
+      this.isLooking = false;
+    });
+  }
+
+  private *lookAtAll(): Generator<void> {
+    yield* this.blank.lookAtAll();
+    for (const partition of this.replicas.live()) {
+      const { hasOtherReplicas, isOnline, isOpen, isToLead } = partition;
+      if (hasOtherReplicas && isOnline && isOpen && !isToLead) this.lookAt(partition);
+      yield;
+    }
+  }
+
+  private lookAt(partition: Partition): void {
+    const { identity, rest } = partition;
+    rest.look();
+    if (!rest.isResting && this.mayRest(partition)) {
+      rest.isResting = true;
+      this.lastMarkerMs = Math.max(this.lastMarkerMs, rest.neededMs);
+      this.parts.followers?.remove(identity.row);
+    }
+    if (partition.role !== 'leader') return;
+    this.followers.endTurn(identity.row);
+    if (rest.isResting) this.calls.dismiss(identity.row);
+  }
+
+  private mayRest(partition: Partition): boolean {
+    if (partition.role === 'follower') return this.followers.maySleep(partition);
+    const { rest } = partition;
+    return this.host.sharedMs() - rest.neededMs >= this.replicas.idleMs && rest.isLevelAsLeader;
+  }
+}

@@ -1,0 +1,244 @@
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
+import type { BlankJoin, PartitionName } from '../../protocol/wake-calls.ts';
+import type { ReplicaHost } from '../host.ts';
+import type { Partition } from '../partition.ts';
+import type { ShardReplicas } from '../shard-replicas.ts';
+import { CallListener } from './call-listener.ts';
+import type { SleepOptions } from './sleep-options.ts';
+import { Turns } from './turns.ts';
+
+interface Leader {
+  readonly listener: CallListener;
+  /** The epoch of the broker's registration when the listener began. */
+  epoch: number;
+}
+
+/**
+ * Decides which replicas of a shard are opened and fetch. A follower sleeps only while its leader is one that calls,
+ * does not call it, and has it in the ISR. Replicas that nobody calls but that have to meet their leader take turns:
+ * those outside the ISR, and after a start all that have a log.
+ */
+export class SleepingFollowers {
+  private readonly replicas: ShardReplicas;
+  private readonly host: ReplicaHost;
+  private readonly options: SleepOptions;
+  private readonly nodeId: NodeId;
+  private readonly leaders = new Map<NodeId, Leader>();
+  private readonly opening = new Turns(sleepLimits.openedAtOnce);
+  /** Replicas without a log that ask to join the ISR. */
+  private readonly joining = new Turns(sleepLimits.joinsAtOnce);
+  /** The lists of replicas and directories that were looked at last: neighbours mostly have the same. */
+  private lastPlace = { replicas: -1, directories: -1, isGone: false };
+  private isPlanned = false;
+  private isClosed = false;
+
+  constructor(replicas: ShardReplicas, host: ReplicaHost, options: SleepOptions) {
+    this.replicas = replicas;
+    this.host = host;
+    this.options = options;
+    this.nodeId = host.replication.nodeId;
+  }
+
+  /**
+   * Whether a replica is to be opened now; if it has to be opened later, that is planned. `isFirstLook`: this thread has
+   * not compared the replica with the others yet.
+   */
+  mustOpen(row: PartitionRow, isFirstLook: boolean): boolean {
+    const listener = this.listenerFor(row);
+    if (listener !== undefined && (listener.state === 'unserved' || this.isCalled(listener, row))) return true;
+    const isOut = listener !== undefined && !this.replicas.metadata.partitions.isInSync(row, this.nodeId);
+    const needsLog = (isOut || isFirstLook) && !this.isBlank(row);
+    if (isOut && !needsLog) this.joining.add(row);
+    else this.joining.remove(row);
+    if (this.joining.canBegin) this.plan();
+    return needsLog && this.opening.tryAtOnce(row, this.nowMs);
+  }
+
+  /** The replica is open, and does what the image says. */
+  opened(row: PartitionRow): void {
+    this.joining.remove(row);
+    this.listenerFor(row);
+  }
+
+  forget(row: PartitionRow): void {
+    this.joining.remove(row);
+    this.opening.remove(row);
+  }
+
+  /** Whether a follower that fetches may stop. */
+  maySleep(partition: Partition): boolean {
+    const { row } = partition.identity;
+    const term = this.replicas.metadata.partitions.termOf(row);
+    if (term.leaderEpoch !== partition.leaderEpoch || !term.isr.includes(this.nodeId)) return false;
+    if (!partition.rest.isLevelAsFollower) return false;
+    this.endTurn(row);
+    const listener = this.leaders.get(term.leader)?.listener;
+    return listener?.state === 'listening' && !listener.isCalled(partition.identity);
+  }
+
+  isListeningTo(leader: NodeId): boolean {
+    return this.leaders.get(leader)?.listener.state === 'listening';
+  }
+
+  endTurn(row: PartitionRow): void {
+    this.opening.end(row);
+    if (this.opening.canBegin) this.plan();
+  }
+
+  /** To be called about once a second. */
+  tick(): void {
+    for (const [id, leader] of this.leaders) {
+      const epoch = this.options.brokerEpochOf(id);
+      if (epoch === leader.epoch) continue;
+      // Another program may have taken the broker's place.
+      leader.epoch = epoch;
+      if (epoch === -1) leader.listener.close();
+      else leader.listener.begin();
+    }
+    this.opening.expire(this.nowMs - sleepLimits.turnMs);
+    this.joinAgain(this.nowMs - this.options.settings().backoffMs);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const { listener } of this.leaders.values()) listener.close();
+    this.leaders.clear();
+  }
+
+  private get nowMs(): number {
+    return this.host.clock.monotonicMs();
+  }
+
+  /** A replica in a directory that is gone needs a log, so that the controller is told of another directory. */
+  private isBlank(row: PartitionRow): boolean {
+    const { partitions, runtime } = this.replicas.metadata;
+    if (runtime.logDirectory(row) !== -1) return false;
+    const { replicas, directories } = partitions.placeRefs(row);
+    if (replicas !== this.lastPlace.replicas || directories !== this.lastPlace.directories) {
+      const { ids } = this.replicas.choice;
+      const isGone = ids.length > 0 && isDirectoryGone(partitions, row, this.nodeId, ids);
+      this.lastPlace = { replicas, directories, isGone };
+    }
+    return !this.lastPlace.isGone;
+  }
+
+  private isCalled(listener: CallListener, row: PartitionRow): boolean {
+    return listener.hasCalls && listener.isCalled(this.nameOf(row));
+  }
+
+  private nameOf(row: PartitionRow): PartitionName {
+    const { topics, partitions } = this.replicas.metadata;
+    return { topicId: topics.idOf(partitions.topicRow(row)), partition: partitions.partition(row) };
+  }
+
+  /** Undefined: no other node leads the partition. */
+  private listenerFor(row: PartitionRow): CallListener | undefined {
+    const leader = this.replicas.metadata.partitions.leader(row);
+    if (leader < 0 || leader === this.nodeId || this.isClosed) return undefined;
+    return this.leaders.get(leader)?.listener ?? this.listenTo(leader);
+  }
+
+  private listenTo(leader: NodeId): CallListener {
+    const { nodeId, options, host } = this;
+    const listener: CallListener = new CallListener({
+      nodeId,
+      clock: host.clock,
+      connection: options.connectionTo(leader),
+      brokerEpoch: () => options.brokerEpochOf(nodeId),
+      settings: options.settings,
+      isAlive: () => host.replication.brokers.isAlive(leader),
+      found: () => {
+        if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
+        else this.joinAgain(this.nowMs);
+      },
+      called: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wake(row)),
+      refused: (name) =>
+        this.ifLedBy(leader, this.rowOf(name), (row) => {
+          this.joining.remove(row);
+          if (this.opening.tryAtOnce(row, this.nowMs)) this.replicas.wake(row);
+        }),
+    });
+    this.leaders.set(leader, { listener, epoch: options.brokerEpochOf(leader) });
+    listener.begin();
+    return listener;
+  }
+
+  private rowOf({ topicId, partition }: PartitionName): PartitionRow {
+    const { topics } = this.replicas.metadata;
+    const topicRow = topics.findByIdUuid(topicId);
+    return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
+  }
+
+  /** A call for a partition that the image does not show so yet is found when it does. */
+  private ifLedBy(leader: NodeId, row: PartitionRow, action: (row: PartitionRow) => void): void {
+    const { partitions } = this.replicas.metadata;
+    if (row >= 0 && partitions.isLive(row) && partitions.leader(row) === leader && this.isOwn(row)) action(row);
+  }
+
+  private isOwn(row: PartitionRow): boolean {
+    const { partitions } = this.replicas.metadata;
+    return partitions.isLive(row) && partitions.hasReplica(row, this.nodeId) && this.replicas.owns(row);
+  }
+
+  private *wakeAllOf(leader: NodeId): Generator<void> {
+    const wake = (row: PartitionRow): void => this.replicas.wake(row);
+    for (let row = 0; row < this.replicas.metadata.partitions.rowCount && !this.isClosed; row++) {
+      this.ifLedBy(leader, row, wake);
+      yield;
+    }
+  }
+
+  private joinAgain(askedMs: number): void {
+    for (const row of this.joining.expire(askedMs)) this.joining.add(row);
+    this.plan();
+  }
+
+  /** Not within the call, because more rows may come with the event that brought this one. */
+  private plan(): void {
+    if (this.isPlanned || !(this.opening.canBegin || this.mayJoin)) return;
+    this.isPlanned = true;
+    this.host.clock.schedule(sleepLimits.gatherMs, () => {
+      this.options.slices().run(this.beginTurns(), () => {
+        this.isPlanned = false;
+      });
+    });
+  }
+
+  /** A broker that is fenced or shutting down joins no ISR. */
+  private get mayJoin(): boolean {
+    return this.joining.canBegin && this.host.replication.brokers.activeEpoch(this.nodeId) !== undefined;
+  }
+
+  private *beginTurns(): Generator<void> {
+    while (!this.isClosed && (this.opening.canBegin || this.mayJoin)) {
+      if (this.mayJoin) this.askToJoin(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
+      yield;
+      for (const row of this.opening.begin(sleepLimits.openedAtOnce, this.nowMs)) {
+        if (this.isOwn(row)) this.replicas.wake(row);
+        else this.opening.end(row);
+        yield;
+      }
+    }
+  }
+
+  private askToJoin(rows: readonly PartitionRow[]): void {
+    const { partitions } = this.replicas.metadata;
+    const joins = new Map<CallListener, BlankJoin[]>();
+    for (const row of rows) {
+      const listener = this.isOwn(row) && !partitions.isInSync(row, this.nodeId) ? this.listenerFor(row) : undefined;
+      if (listener === undefined) this.joining.remove(row);
+      else if (this.replicas.isLive(row) || !this.isBlank(row)) {
+        // A request has opened it meanwhile.
+        this.joining.remove(row);
+        this.opening.add(row);
+      } else if (listener.state === 'listening') {
+        const some = joins.get(listener) ?? [];
+        joins.set(listener, some);
+        some.push({ ...this.nameOf(row), leaderEpoch: partitions.leaderEpoch(row) });
+      }
+    }
+    for (const [listener, some] of joins) listener.join(some);
+  }
+}

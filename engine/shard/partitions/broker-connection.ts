@@ -1,0 +1,98 @@
+import type { NodeId } from '../../base/brands.ts';
+import type { Clock } from '../../base/clock.ts';
+import { limits, rpcLimits } from '../../base/limits.ts';
+import type { Transport, TransportEvents } from '../../base/transport.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
+import { apiKey as keys } from '../../protocol/generated/api-rows.js';
+import { emptyBytes } from '../../protocol/types.ts';
+import type { LeaderConnection } from '../../replica/fetcher.ts';
+import { RpcClient } from '../../rpc/rpc-client.ts';
+import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+
+/** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
+export type Connect = (host: string, port: number, events: TransportEvents, connected: () => void) => Transport;
+
+export interface BrokerConnectionOptions {
+  readonly nodeId: NodeId;
+  readonly clock: Clock;
+  readonly connect: Connect;
+  readonly logIn?: RpcLogIn | undefined;
+  /** The listener by which brokers talk to each other. */
+  readonly listener: string;
+  cluster(): ClusterView;
+}
+
+export interface ConnectionUse {
+  /** The next request is sent only when the last answer is no longer needed, so all answers share one buffer. */
+  readonly sharesBuffer: boolean;
+  canBeHurried?(): boolean;
+}
+
+/** Room for what surrounds the records in an answer. */
+const answerOverheadBytes = 1024 * 1024;
+
+/** The connection to one broker, at the address that the last image gives. */
+export class BrokerConnection implements LeaderConnection {
+  private readonly options: BrokerConnectionOptions;
+  private readonly leader: NodeId;
+  private readonly use: ConnectionUse;
+  private client: RpcClient | undefined;
+  private address = '';
+  /** Of the last request. */
+  private timeoutMs = 0;
+  /** Another request follows the last one, and its answer will take the same buffer. */
+  private isHurried = false;
+
+  constructor(options: BrokerConnectionOptions, leader: NodeId, use: ConnectionUse) {
+    this.options = options;
+    this.leader = leader;
+    this.use = use;
+  }
+
+  send(
+    apiKey: number,
+    version: number,
+    body: Uint8Array,
+    timeoutMs: number,
+    answered: (answer: Uint8Array | null) => void,
+  ): void {
+    const { cluster, listener, clock, connect, nodeId, logIn } = this.options;
+    const broker = cluster().brokers.find(({ id }) => id === this.leader);
+    const endpoint = broker?.endpoints.find((each) => each.listener === listener);
+    if (endpoint === undefined) {
+      clock.schedule(0, () => answered(null));
+      return;
+    }
+    const { host, port } = endpoint;
+    const address = `${host}:${port}`;
+    if (address !== this.address) this.interrupt();
+    this.address = address;
+    this.timeoutMs = timeoutMs;
+    this.isHurried = false;
+    this.client ??= new RpcClient({
+      connect: (events, connected) => connect(host, port, events, connected),
+      clock,
+      clientId: `broker-${nodeId}-fetcher`,
+      maxResponseBytes: limits.oversizeBytes + answerOverheadBytes,
+      keptAnswerBytes: this.use.sharesBuffer ? rpcLimits.keptAnswerBytes : 0,
+      logIn,
+    });
+    this.client.send(apiKey, version, body, timeoutMs, (answer) => {
+      answered(this.isHurried && answer !== null ? new Uint8Array(answer) : answer);
+    });
+  }
+
+  /** Any request behind a follower's waiting one ends the wait. This one costs least. */
+  hurry(): boolean {
+    if (this.client === undefined || this.use.canBeHurried?.() !== true) return false;
+    if (!this.isHurried) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});
+    this.isHurried = true;
+    return true;
+  }
+
+  interrupt(): void {
+    const { client } = this;
+    this.client = undefined;
+    client?.close();
+  }
+}

@@ -5,6 +5,7 @@ import { hostPaths } from './hosts/hosts.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
+import { sleepPaths } from './workload/naps.ts';
 import { sharePaths } from './workload/queues.ts';
 
 /** From so many seeds on, what was never seen is a failure: either it cannot happen any more or nobody looks for it. */
@@ -74,7 +75,8 @@ function namesToBeSeen({
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : courseFaults)];
   // Memory of all replicas at once is not lost where records rest on it.
   if (withData) {
-    return [...faultKinds.filter((kind) => kind !== 'power cut of all'), ...rarePaths, ...dataPaths, ...groupPaths];
+    const kinds = faultKinds.filter((kind) => kind !== 'power cut of all');
+    return [...kinds, ...rarePaths, ...dataPaths, ...groupPaths, ...sleepPaths];
   }
   // Without a wire nobody checks what a disk gives.
   return [...faultKinds.filter((kind) => kind !== 'bit flip'), ...rarePaths];

@@ -10,6 +10,7 @@ import {
   drawStreamsSetup,
   drawTransactionSetup,
   firstStreamsSeed,
+  isSleepy,
   type Setup,
   withTiering,
 } from './cluster/setup.ts';
@@ -24,6 +25,7 @@ import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
 import { DelayedRecords, delayedConfigs } from './workload/delayed-records.ts';
 import { Groups } from './workload/groups.ts';
+import { Naps } from './workload/naps.ts';
 import { PartitionMoves } from './workload/partition-moves.ts';
 import { drawShareSetup, Queues } from './workload/queues.ts';
 import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
@@ -162,6 +164,9 @@ class Simulation {
   readonly #transactions: Transactions;
   readonly #voterChanges: VoterChanges;
   readonly #tiering: Tiering | undefined;
+  #naps: Naps | undefined;
+  /** Nothing is read any more. */
+  #isSilent = false;
 
   constructor(world: World, options: SimulationOptions) {
     this.#world = world;
@@ -207,6 +212,7 @@ class Simulation {
     this.#transactions.start();
     const isPlain = this.#options.withShares !== true && this.#records instanceof Records;
     this.#tiering?.start(isPlain ? (this.#records as Records) : null, this.#options.withDelays !== true);
+    if (isSleepy(cluster.setup)) this.#beginNaps();
     const look = (): void => cluster.look();
     await scheduler.run(cluster.setup.faultsMs, look);
     trace.note('calm from here on');
@@ -232,6 +238,16 @@ class Simulation {
     if (isUsable() && cluster.setup.transactions > 0) await this.#readTransactions(look);
     this.#finish(isUsable());
     await this.#tiering?.finish(look);
+    this.#isSilent = true;
+    // The tier keeps its partitions open.
+    if (isPlain && this.#tiering === undefined) await this.#naps?.check(records as Records, look);
+  }
+
+  #beginNaps(): void {
+    const naps = new Naps(this.cluster, this.#world.chance());
+    this.#naps = naps;
+    if (this.#records instanceof Records) this.#records.isLeftAlone = (index) => naps.isNapping(index);
+    naps.watch();
   }
 
   async #readAgain(records: Records | DelayedRecords, look: () => void): Promise<void> {
@@ -384,7 +400,7 @@ class Simulation {
     const random = this.#world.chance();
     const next = (): void => {
       if (!this.#isQuiet) this.#changes.act();
-      this.#records?.act(!this.#isQuiet);
+      if (!this.#isSilent) this.#records?.act(!this.#isQuiet);
       // Slow disks are to catch up in the end.
       const gapMs = this.#world.isCalm ? 500 : random.below(2 * this.cluster.setup.changeEveryMs);
       scheduler.after(gapMs, next);

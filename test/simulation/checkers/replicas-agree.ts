@@ -50,12 +50,13 @@ function checkDense(index: number, { id, batches }: ReplicaLog): void {
 /** Whether the replicas of each partition end at the same offset: a time-out may still abort a transaction. */
 export function areReplicasEven(cluster: Cluster): boolean {
   const ends = new Map<number, number>();
-  return cluster.nodes.every(({ data }) =>
-    [...(data?.shard.replicas.live() ?? [])].every(({ identity, log }) => {
-      if (identity.topic !== dataTopic) return true;
-      const end = ends.get(identity.partition) ?? log.logEndOffset;
-      ends.set(identity.partition, end);
-      return end === log.logEndOffset;
+  return cluster.nodes.every(({ id, data }) =>
+    Array.from({ length: cluster.setup.dataPartitions }).every((_, index) => {
+      const row = data?.rowOf(dataTopic, index) ?? -1;
+      if (data === null || row < 0 || !data.columns.partitions.hasReplica(row, id)) return true;
+      const own = data.columns.runtime.logEndOffset(row);
+      if (!ends.has(index)) ends.set(index, own);
+      return ends.get(index) === own;
     }),
   );
 }

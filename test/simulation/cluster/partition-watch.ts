@@ -8,6 +8,11 @@ export class PartitionWatch {
   readonly #last = new Map<number, PartitionState>();
   readonly #lastUnclean = new Map<number, PartitionState>();
 
+  /** Of the data topic. */
+  newest(index: number): PartitionState | undefined {
+    return this.#last.get(index);
+  }
+
   look(image: MetadataImage, coverage: Coverage): void {
     for (const [before, now] of changes(image, topicOf(image), this.#last)) {
       if (now.isr.length < before.isr.length) coverage.count('an ISR shrinks');
@@ -33,7 +38,7 @@ function* changes(
   for (let index = 0; index < (block?.count ?? 0); index++) {
     const now = block!.get(index);
     const before = last.get(index);
-    if (now === undefined) continue;
+    if (now === undefined || now.partitionEpoch < (before?.partitionEpoch ?? 0)) continue;
     last.set(index, now);
     if (before !== undefined && now.partitionEpoch > before.partitionEpoch) yield [before, now];
   }

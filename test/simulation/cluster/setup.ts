@@ -101,7 +101,17 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
   };
   const changed = setup.dynamicVoters && size > 1 && random.oneIn(2) ? withVoterChanges(setup, random) : setup;
   const inRoles = random.oneIn(3) ? withRoles(changed, random, withData ? 3 : 1) : changed;
-  return withData && random.oneIn(3) ? withGroups(inRoles, random) : inRoles;
+  if (!withData) return inRoles;
+  const whole = random.oneIn(3) ? withGroups(inRoles, random) : inRoles;
+  if (random.oneIn(2)) return whole;
+  return { ...whole, properties: new Map([...whole.properties, [idleKey, String(100 + random.below(600))]]) };
+}
+
+const idleKey = 'millrace.partition.idle.ms';
+
+/** Whether partitions with records fall asleep within a run. Those without always sleep. */
+export function isSleepy({ properties }: Setup): boolean {
+  return properties.has(idleKey);
 }
 
 /** Mostly short lives of small clusters, so that many seeds take little time. The quorum has seeds of its own. */

@@ -110,10 +110,14 @@ export class ShardPart {
 
   /** In which epoch this node knows who keeps the groups of a partition; -1: it has not heard of it. */
   coordinatorEpochOf(partition: number): number {
-    const { topics, partitions } = this.columns;
-    const topicRow = topics.findByNameString(offsetsTopic);
-    const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
-    return row < 0 ? -1 : partitions.leaderEpoch(row);
+    const row = this.rowOf(offsetsTopic, partition);
+    return row < 0 ? -1 : this.columns.partitions.leaderEpoch(row);
+  }
+
+  /** -1: this node has not heard of the partition. */
+  rowOf(topic: string, partition: number): number {
+    const topicRow = this.columns.topics.findByNameString(topic);
+    return topicRow < 0 ? -1 : this.columns.topics.partitionRow(topicRow, partition);
   }
 
   /** A disk error has taken a partition out of service until the next start. */

@@ -7,6 +7,7 @@ import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
+import { checkInSync } from '../checkers/in-sync-has-all.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { DataClient, Fetched } from './data-client.ts';
 import { PartitionLeaders } from './partition-leaders.ts';
@@ -53,6 +54,8 @@ export class Records {
   readonly #leaders: PartitionLeaders;
   #next = 0;
   acknowledged = 0;
+  /** Partitions that are left alone at the moment, while others are produced to. */
+  isLeftAlone: (index: number) => boolean = () => false;
 
   constructor(cluster: Cluster, client: DataClient, random: SeededRandom, partitions: number) {
     this.#cluster = cluster;
@@ -77,9 +80,20 @@ export class Records {
   act(mayProduce: boolean): void {
     const index = this.#random.below(this.#partitions.length);
     const chosen = this.#partitions[index]!;
-    if (mayProduce) this.#produce(index, chosen);
-    if (mayProduce && !chosen.isInsisting) this.#insist(index, chosen);
-    for (const [each, model] of this.#partitions.entries()) if (!model.isReading) this.#read(each, model);
+    if (mayProduce && !this.isLeftAlone(index)) {
+      this.#produce(index, chosen);
+      if (!chosen.isInsisting) this.#insist(index, chosen);
+    }
+    for (const [each, model] of this.#partitions.entries()) {
+      if (!model.isReading && !(mayProduce && this.isLeftAlone(each))) this.#read(each, model);
+    }
+  }
+
+  /** One batch to this node. */
+  produceAt(nodeId: number, index: number, answered: (code: number) => void): void {
+    const values = this.#newValues();
+    const records = batchOf(values, firstBriefProducer + this.#next, 0);
+    this.#send(index, this.#partitions[index]!, values, records, answered, nodeId);
   }
 
   /** A batch of a producer of its own, which no replica that has it may forget; it is not sent again. */
@@ -124,9 +138,9 @@ export class Records {
     values: readonly string[],
     records: Uint8Array,
     answered: (code: number, by: number) => void,
+    to = this.#leaders.of(index),
   ): void {
     const { coverage } = this.#cluster.world;
-    const to = this.#leaders.of(index);
     this.#client.produce(to, dataTopic, index, records, (produced) => {
       const code = produced?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (produced === null) coverage.count('produce without an answer');
@@ -135,6 +149,7 @@ export class Records {
         this.acknowledged++;
         coverage.count('produce acknowledged');
         for (const [at, value] of values.entries()) this.#acknowledge(index, model, produced.baseOffset + at, value);
+        checkInSync(this.#cluster, index, produced.baseOffset + values.length);
       }
       if (code !== 0) this.#leaders.forget(index);
       answered(code, to);

@@ -1,0 +1,119 @@
+import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { InvariantViolated } from '../checkers/checker.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
+import { dataTopic, type Records, topicOf, uncleanTopic } from './records.ts';
+
+/** What only seeds show in which partitions are idle after a short time. */
+export const sleepPaths = [
+  'a follower with records falls asleep',
+  'a leader with records falls asleep',
+  'a sleeping follower wakes',
+  'a sleeping follower is elected',
+  'a replica joins the ISR without a log',
+  'a record wakes all replicas',
+] as const;
+
+const lookEveryMs = 100;
+const patienceMs = 60_000;
+
+interface Seen {
+  readonly isOpen: boolean;
+  readonly leads: boolean;
+  readonly isInSync: boolean;
+}
+
+/** Leaves partitions of the data topic alone for long enough that they fall asleep, and watches them do so. */
+export class Naps {
+  private readonly cluster: Cluster;
+  private readonly random: SeededRandom;
+  /** For each partition: when its next nap begins, and when that ends. */
+  private readonly naps: { fromMs: number; untilMs: number }[];
+  private readonly seen = new Map<string, Seen>();
+
+  constructor(cluster: Cluster, random: SeededRandom) {
+    this.cluster = cluster;
+    this.random = random;
+    // Some get their first record when faults have come and gone.
+    this.naps = Array.from({ length: cluster.setup.dataPartitions }, () => ({
+      fromMs: 0,
+      untilMs: random.oneIn(2) ? random.below(cluster.setup.faultsMs) : 0,
+    }));
+  }
+
+  isNapping(index: number): boolean {
+    const { nowMs } = this.cluster.world.scheduler;
+    const nap = this.naps[index]!;
+    if (nowMs >= nap.untilMs) {
+      nap.fromMs = nowMs + 300 + this.random.below(3_000);
+      nap.untilMs = nap.fromMs + 1_500 + this.random.below(2_500);
+    }
+    return nowMs >= nap.fromMs;
+  }
+
+  watch(): void {
+    for (const node of this.cluster.brokers) {
+      for (const topic of [dataTopic, uncleanTopic]) {
+        for (let index = 0; index < Math.max(2, this.naps.length); index++) this.look(node, topic, index);
+      }
+    }
+    this.cluster.world.scheduler.after(lookEveryMs, () => this.watch());
+  }
+
+  /** When all is calm: every replica falls asleep in sync, and a record wakes them all without a change of the ISR. */
+  async check(records: Records, look: () => void): Promise<void> {
+    const { cluster } = this;
+    const { scheduler, partitions, coverage } = cluster.world;
+    await scheduler.run(scheduler.nowMs + patienceMs, look, () => this.whatIsAwake() === null);
+    const awake = this.whatIsAwake();
+    if (awake !== null) throw new InvariantViolated('idle partitions fall asleep', awake);
+    for (const index of this.naps.keys()) {
+      const before = partitions.newest(index)!;
+      let code: number | undefined;
+      records.produceAt(before.leader, index, (answered) => (code = answered));
+      await scheduler.run(scheduler.nowMs + patienceMs, look, () => code !== undefined);
+      const after = partitions.newest(index)!;
+      // The controller may have given the lead back to the preferred replica.
+      if (after.leaderEpoch !== before.leaderEpoch) continue;
+      if (code !== 0 || after.partitionEpoch !== before.partitionEpoch) {
+        throw new InvariantViolated('a record wakes all replicas', `${index}: code ${code}, in sync ${after.isr}`);
+      }
+      coverage.count('a record wakes all replicas');
+    }
+  }
+
+  private whatIsAwake(): string | null {
+    const image = this.cluster.leadersImage;
+    for (const name of [dataTopic, uncleanTopic]) {
+      const topic = image === undefined ? undefined : topicOf(image, name);
+      if (topic === undefined) return `${name} is not known`;
+      for (const [index, { isr, replicas }] of image!.committed.partitions(topic)!.states().entries()) {
+        if (isr.length < replicas.length) return `${name}-${index} has ${isr} of ${replicas} in sync`;
+        const open = this.cluster.brokers.find(({ data }) => data?.shard.replicas.isLive(data.rowOf(name, index)));
+        if (open !== undefined) return `${name}-${index} is open on node ${open.id}`;
+      }
+    }
+    return null;
+  }
+
+  private look({ id, data, life }: SimulatedNode, topic: string, index: number): void {
+    const row = data?.rowOf(topic, index) ?? -1;
+    if (data === null || row < 0) return;
+    const { partitions, runtime } = data.columns;
+    const isOpen = data.shard.replicas.isLive(row);
+    const now = { isOpen, leads: partitions.leader(row) === id, isInSync: partitions.isInSync(row, id) };
+    const key = `${id}/${life?.number}/${topic}/${index}`;
+    const before = this.seen.get(key);
+    this.seen.set(key, now);
+    if (before === undefined || !partitions.hasReplica(row, id)) return;
+    const count = (path: (typeof sleepPaths)[number]): void => this.cluster.world.coverage.count(path);
+    if (before.isOpen && !isOpen && runtime.logEndOffset(row) > 0) {
+      count(now.leads ? 'a leader with records falls asleep' : 'a follower with records falls asleep');
+    }
+    if (!before.isOpen && isOpen && !now.leads && before.isInSync) count('a sleeping follower wakes');
+    if (!before.isOpen && !before.leads && now.leads) count('a sleeping follower is elected');
+    if (!before.isInSync && now.isInSync && runtime.logDirectory(row) < 0) {
+      count('a replica joins the ISR without a log');
+    }
+  }
+}

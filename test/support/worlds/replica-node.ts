@@ -251,6 +251,12 @@ export class ReplicaNode {
     return found;
   }
 
+  /** Opens nothing. */
+  isOpen(topic: string, index: number): boolean {
+    const { topics } = this.#metadata;
+    return this.#shardOf(topic, index).replicas.isLive(topics.partitionRow(topics.findByNameString(topic), index));
+  }
+
   /** Those whose logs lie in a directory. */
   partitionsIn(topic: string, directory: number): number[] {
     const { topics, runtime } = this.#metadata;

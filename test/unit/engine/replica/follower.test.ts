@@ -77,6 +77,7 @@ test('a log that is being cut for one leader is not copied to from the next befo
   // Its leader has no part in this.
   cluster.network.cut('1', '2');
   const partition = cluster.nodes.get(2)!.partition(clusterTopic, 0);
+  await cluster.until(() => partition.isOpen, 'the log is open');
   const { log } = partition;
   const followed = new FollowedPartition(partition, 0, checksum);
   const batches = [0, 1, 2].map((baseOffset) => testBatch({ baseOffset, partitionLeaderEpoch: 0 }));

@@ -130,7 +130,10 @@ test('later batches of a new producer are refused until its refused first batch 
   };
   cluster.kill(3);
   cluster.kill(2);
+  // The followers of a sleeping partition are missed when a record needs them.
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch(), { acks: 1 }))?.errorCode, 0);
   await cluster.until(() => cluster.state(0).isr.length === 1, 'no follower is in sync');
+  await cluster.run(20);
   assert.equal(await produce(1, 0, 7n, 0), errorCode.NOT_ENOUGH_REPLICAS);
   await cluster.restart(2);
   await cluster.until(() => cluster.state(0).isr.length === 2, 'a follower is in sync again');
@@ -167,6 +170,7 @@ test('what only a lost leader had is cut off when it comes back as a follower', 
   cluster.fence(1);
   await cluster.until(() => stuck !== undefined, 'the old leader learns that it is none');
   assert.equal(stuck, errorCode.NOT_LEADER_OR_FOLLOWER);
+  await cluster.until(() => cluster.nodes.get(2)!.partition(clusterTopic, 0).role === 'leader', 'the next one leads');
   assert.equal((await cluster.produceAndWait(2, 0, testBatch({ count: 3 })))?.baseOffset, 2);
   cluster.network.mend();
   cluster.controller.unfence(1);
@@ -203,7 +207,9 @@ test('a replica that is taken away goes with its files, and is copied anew when 
 test('a leader that is taken away while it writes tells producers at once', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 20 });
   const leader = cluster.nodes.get(1)!;
-  const { log } = leader.partition(clusterTopic, 0);
+  const partition = leader.partition(clusterTopic, 0);
+  await cluster.until(() => partition.isOpen, 'the log is open');
+  const { log } = partition;
   let code: number | undefined;
   cluster.produce(1, 0, testBatch(), (produced) => void (code = produced?.errorCode), { timeoutMs: 60_000 });
   await cluster.until(() => log.nextOffset === 1, 'it is being written');

@@ -1,0 +1,59 @@
+/** Three nodes in processes of their own, with partitions that fall asleep after a moment. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createTopic, readAll } from '../support/clients/calls.ts';
+import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
+import { freePorts } from '../support/nodes/free-port.ts';
+import { until } from '../support/nodes/until.ts';
+
+const topic = 'quiet';
+const partitions = 200;
+
+async function openPartitions(port: number): Promise<number> {
+  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const counts = [...text.matchAll(/^millrace_open_partitions\{.*\} (\d+)$/gm)];
+  assert.notEqual(counts.length, 0);
+  return counts.reduce((sum, [, count]) => sum + Number(count), 0);
+}
+
+test('partitions sleep on all replicas, keep their records when a leader is killed, and wake with the next', async (t) => {
+  const places = await freePlaces(3);
+  const ports = await freePorts(3);
+  const nodes = places.map((place, at) => {
+    const properties = {
+      'millrace.partition.idle.ms': '500',
+      'millrace.metrics.listener': `http://127.0.0.1:${ports[at]}`,
+      // Calls of several shards reach a follower with one.
+      'num.io.threads': at === 1 ? '2' : '1',
+    };
+    return new ClusterNode(place, places, { properties });
+  });
+  await startAll(t, nodes);
+  const replicas = Array.from({ length: partitions }, () => [1, 2, 3]);
+  await createTopic(places[0]!.port, topic, partitions, { replicas, configs: { 'min.insync.replicas': '2' } });
+  const producers = [0, 1].map((partition) => new PersistentProducer(nodes, topic, partition));
+  const produce = async (): Promise<void> => {
+    for (const producer of producers) {
+      await producer.send();
+      producer.close();
+    }
+  };
+  const untilAsleep = async (): Promise<void> => {
+    const isInSync = async () => (await viewTopic(nodes, topic)).filter(({ isr }) => isr.length === 3).length;
+    await until(async () => (await isInSync()) === partitions, 'all replicas are in sync');
+    for (const port of ports) await until(async () => (await openPartitions(port)) === 0, 'no partition is open');
+  };
+  await produce();
+  await untilAsleep();
+  await nodes[0]!.kill();
+  await produce();
+  await nodes[0]!.start();
+  await untilAsleep();
+  await produce();
+  for (const [partition, { acknowledged }] of producers.entries()) {
+    const { leader } = (await viewTopic(nodes, topic))[partition]!;
+    const values = (await readAll(places[leader - 1]!.port, topic, partition)).map(String);
+    assert.deepEqual([...new Set(values)], acknowledged);
+  }
+});

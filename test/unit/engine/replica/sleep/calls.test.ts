@@ -1,0 +1,120 @@
+/** A leader's list of calls, and a follower's listener that reads it through the bytes of the protocol. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { sleepLimits } from '#engine/base/partition-limits.ts';
+import { decodeOffsetForLeaderEpochRequest } from '#engine/protocol/generated/offset-for-leader-epoch-request.js';
+import { encodeOffsetForLeaderEpochResponse } from '#engine/protocol/generated/offset-for-leader-epoch-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { type CallAnswer, callAnswerField, noCursor, readCallRequest } from '#engine/protocol/wake-calls.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { CallListener } from '#engine/replica/sleep/call-listener.ts';
+import { Calls } from '#engine/replica/sleep/calls.ts';
+import { Turns } from '#engine/replica/sleep/turns.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
+
+const nameOf = (partition: number) => ({ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition });
+const nothing: CallAnswer = { errorCode: 0, pages: [], refused: [] };
+
+/** Node 2 listens; the test answers its requests. */
+function listening() {
+  const clock = new SteppedClock();
+  const requests: { body: Uint8Array; answered(body: Uint8Array | null): void }[] = [];
+  const listener = new CallListener({
+    nodeId: 2,
+    clock,
+    connection: { send: (_key, _version, body, _ms, answered) => void requests.push({ body, answered }), interrupt() {} },
+    brokerEpoch: () => 7,
+    settings: () => ({ maxWaitMs: 500, minBytes: 1, maxBytes: 1, partitionMaxBytes: 1, backoffMs: 1000, timeoutMs: 1 }),
+    isAlive: () => true,
+    found: () => {},
+    called: () => {},
+    refused: () => {},
+  });
+  const fields = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).unknownTaggedFields ?? [];
+  /** Without `said`: as Apache Kafka answers. */
+  const answer = (said?: CallAnswer): void => {
+    const writer = new Writer();
+    encodeOffsetForLeaderEpochResponse(writer, { unknownTaggedFields: said ? callAnswerField(said) : [] }, 4);
+    requests.shift()!.answered(writer.toBytes());
+  };
+  listener.begin();
+  return { clock, listener, requests, fields, answer };
+}
+
+test('a leader that does not call gets one plain request, also if it takes the place of one that did', () => {
+  const { clock, listener, requests, fields, answer } = listening();
+  assert.deepEqual(fields(), []);
+  answer(nothing);
+  assert.equal(listener.state, 'listening');
+  assert.equal(readCallRequest(fields())?.brokerEpoch, 7);
+  requests.shift()!.answered(null);
+  assert.equal(listener.state, 'asking');
+  clock.advance(1000);
+  assert.deepEqual(fields(), []);
+  answer();
+  clock.advance(60_000);
+  assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
+});
+
+test('a refusal or a page of an impossible shard makes a listener ask again later', () => {
+  const impossible = { shard: 2 ** 30, edition: 1, position: 0, calls: [] };
+  for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
+    const { clock, listener, requests, answer } = listening();
+    answer(nothing);
+    answer({ ...nothing, ...bad });
+    assert.deepEqual([listener.state, requests.length], ['asking', 0]);
+    clock.advance(1000);
+    assert.equal(requests.length, 1);
+  }
+});
+
+test('a follower that has read to the end knows exactly its calls, however far it was behind', () => {
+  const { listener, fields, answer } = listening();
+  answer(nothing);
+  const random = new SeededRandom(1);
+  const calls = new Calls(0, 1);
+  const expected = new Array<boolean>(1500).fill(false);
+  const cursor = () => readCallRequest(fields())!.cursors[0] ?? noCursor;
+  for (const changes of [10, 3000, 1, 8 * sleepLimits.outdatedCalls, 50]) {
+    for (let change = 0; change < changes; change++) {
+      const row = random.below(expected.length);
+      const replicas = [[1, 2], [1, 3], null][random.below(3)]!;
+      if (replicas === null) calls.dismiss(row);
+      else calls.call(row, nameOf(row), replicas);
+      expected[row] = replicas?.includes(2) === true;
+    }
+    while (calls.wait(2, cursor(), () => {}) === undefined) answer({ ...nothing, pages: [calls.read(2, cursor())] });
+    assert.deepEqual(
+      expected.map((_, row) => listener.isCalled(nameOf(row))),
+      expected,
+    );
+  }
+  assert.ok(cursor().edition > 1, 'the list was written anew');
+});
+
+test('a call ends the wait of its own followers only', () => {
+  const calls = new Calls(0, 1);
+  const moved: number[] = [];
+  for (const id of [2, 3, 4]) {
+    const cancel = calls.wait(id, calls.read(id, noCursor), () => moved.push(id));
+    if (id === 4) cancel?.();
+  }
+  calls.call(0, nameOf(0), [1, 3, 4]);
+  assert.deepEqual(moved, [3]);
+});
+
+test('rows get their turns in order, and no more than the limit at a time', () => {
+  const turns = new Turns(2);
+  assert.deepEqual(
+    [1, 2, 3, 4, 5].map((row) => turns.tryAtOnce(row, row)),
+    [true, true, false, false, false],
+  );
+  assert.deepEqual(turns.begin(10, 6), []);
+  turns.end(2);
+  turns.remove(4);
+  assert.equal(turns.tryAtOnce(6, 6), false, 'it does not pass those that wait');
+  assert.deepEqual(turns.begin(10, 7), [3]);
+  assert.deepEqual(turns.expire(6), [1]);
+  assert.deepEqual(turns.begin(10, 8), [5]);
+});

@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
+
+/** Fetches wait so long that nothing below can have waited for one to end. */
+const longWaits = { 'replica.fetch.wait.max.ms': '20000' };
+const shortIdle = { 'millrace.partition.idle.ms': '500', 'replica.fetch.wait.max.ms': '100' };
+const stepMs = 10;
+
+function start(properties: Record<string, string> = {}, partitions = 1): Promise<ReplicaCluster> {
+  return ReplicaCluster.start({ partitions, properties: new Map(Object.entries(properties)) });
+}
+
+function openOn(cluster: ReplicaCluster, index = 0): number[] {
+  const open = [...cluster.nodes.values()].filter((node) => node.isOpen(clusterTopic, index));
+  return open.map(({ id }) => id).sort();
+}
+
+/** In larger steps than usual, which still meet the moments at which the nodes tick. */
+async function pass(cluster: ReplicaCluster, ms: number): Promise<void> {
+  await cluster.run(stepMs - (cluster.clock.monotonicMs() % stepMs));
+  await cluster.run(ms, stepMs);
+}
+
+async function until(cluster: ReplicaCluster, check: () => boolean, what: string): Promise<void> {
+  for (let waitedMs = 0; !check(); waitedMs += 50) {
+    assert.ok(waitedMs < 20_000, `in vain: ${what}`);
+    await pass(cluster, 50);
+  }
+}
+
+function untilAsleep(cluster: ReplicaCluster): Promise<void> {
+  return until(cluster, () => openOn(cluster).length === 0 && cluster.state(0).isr.length === 3, 'all sleep in sync');
+}
+
+function logOf(cluster: ReplicaCluster, id: number) {
+  return cluster.nodes.get(id)!.partition(clusterTopic, 0).log;
+}
+
+async function produce(cluster: ReplicaCluster, to: number, count = 1, index = 0): Promise<number | undefined> {
+  const produced = await cluster.produceAndWait(to, index, testBatch({ count }), { timeoutMs: 10_000 });
+  assert.equal(produced?.errorCode, 0);
+  return produced?.baseOffset;
+}
+
+test('a first record wakes its partition and no other, and waits for no fetch to end', async () => {
+  const cluster = await start(longWaits, 13);
+  await pass(cluster, 500);
+  // These have the same leader, shard and fetchers, which wait there from the first record on.
+  for (const index of [0, 6, 12]) {
+    assert.deepEqual(openOn(cluster, index), []);
+    const beganMs = cluster.clock.monotonicMs();
+    await produce(cluster, 1, 1, index);
+    assert.ok(cluster.clock.monotonicMs() - beganMs < 100);
+    assert.deepEqual(openOn(cluster, index), [1, 2, 3]);
+    assert.equal(cluster.state(index).partitionEpoch, 0);
+  }
+  assert.deepEqual(openOn(cluster, 3), []);
+});
+
+test('an idle partition falls asleep, changes its leader while it sleeps, and wakes where it was', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1, 3);
+  await untilAsleep(cluster);
+  cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
+  cluster.publish();
+  await pass(cluster, 100);
+  assert.deepEqual(openOn(cluster), []);
+  assert.equal(await cluster.endOffsetAt(2, 0, -1), 3);
+  assert.deepEqual(openOn(cluster), [2], 'a reader needs no follower');
+  assert.equal(await produce(cluster, 2), 3);
+  for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
+});
+
+test('a follower that died in its sleep leaves the ISR when a record needs it, and only then', async () => {
+  const cluster = await start({ 'replica.lag.time.max.ms': '500' });
+  assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
+  cluster.kill(3);
+  await pass(cluster, 1500);
+  assert.deepEqual(cluster.state(0).isr, [1, 2, 3]);
+  await produce(cluster, 1);
+  assert.deepEqual(cluster.state(0).isr, [1, 2]);
+  assert.equal(cluster.state(0).partitionEpoch, 1, 'the follower that only slept never left');
+});
+
+test('a follower that could not be called catches up when it can', async () => {
+  const cluster = await start(shortIdle);
+  await pass(cluster, 100);
+  cluster.network.cut('1', '3');
+  let code: number | undefined;
+  cluster.produce(1, 0, testBatch(), (produced) => void (code = produced?.errorCode));
+  await pass(cluster, 1500);
+  assert.equal(code, undefined);
+  cluster.network.mend();
+  await until(cluster, () => code !== undefined, 'the record is acknowledged');
+  assert.deepEqual([code, logOf(cluster, 3).logEndOffset], [0, 1]);
+});
+
+test('a node that is back joins the ISRs of partitions without records, and opens none of them', async () => {
+  const cluster = await start({}, 6);
+  await produce(cluster, 2, 4, 1);
+  cluster.kill(3);
+  cluster.fence(3);
+  await cluster.restart(3);
+  const all = [0, 1, 2, 3, 4, 5];
+  await until(cluster, () => all.every((index) => cluster.state(index).isr.length === 3), 'all are in sync');
+  for (const node of cluster.nodes.values()) assert.deepEqual(node.partitionsIn(clusterTopic, 0), [1]);
+});
+
+test('a replica that has lost its log does not join the ISR before it has the records of its sleeping leader', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1, 4);
+  await untilAsleep(cluster);
+  for (const replicas of [
+    [1, 2],
+    [1, 2, 3],
+  ]) {
+    cluster.controller.reassign(cluster.controller.topics[0]!, 0, replicas);
+    cluster.publish();
+    await cluster.run(10);
+  }
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'it is in sync');
+  assert.equal(logOf(cluster, 3).logEndOffset, 4);
+});
+
+test('records that only a lost leader had are cut off although the next leader sleeps without a log', async () => {
+  const cluster = await start(shortIdle);
+  cluster.network.cut('1', '2');
+  cluster.network.cut('1', '3');
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 5 }), { acks: 1 }))?.errorCode, 0);
+  cluster.kill(1);
+  cluster.fence(1);
+  cluster.network.mend();
+  await cluster.restart(1);
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'it is in sync');
+  assert.equal(logOf(cluster, 1).logEndOffset, 0);
+});
+
+test('a record waits for a follower whose join the controller has accepted before the leader hears of it', async () => {
+  const cluster = await start();
+  cluster.fence(3);
+  await cluster.run(20);
+  cluster.controller.unfence(3);
+  cluster.publish();
+  await cluster.run(10);
+  // From here on no image reaches a node.
+  cluster.publish = () => {};
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'the controller has it in sync');
+  cluster.network.cut('1', '3');
+  const produced = await cluster.produceAndWait(1, 0, testBatch(), { timeoutMs: 300 });
+  assert.equal(produced?.errorCode, errorCode.REQUEST_TIMED_OUT);
+});
+
+test('a leader stays open while it knows more about its ISR than the image does', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1);
+  cluster.fence(3);
+  cluster.network.cut('1', '3');
+  await cluster.run(20);
+  cluster.controller.unfence(3);
+  cluster.publish();
+  await cluster.run(20);
+  cluster.publish = () => {};
+  cluster.network.mend();
+  await until(cluster, () => cluster.state(0).isr.length === 3, 'the controller has it in sync');
+  cluster.network.cut('1', '3');
+  await until(cluster, () => !openOn(cluster).includes(2), 'the other follower sleeps');
+  await pass(cluster, 2000);
+  const produced = await cluster.produceAndWait(1, 0, testBatch(), { timeoutMs: 300 });
+  assert.equal(produced?.errorCode, errorCode.REQUEST_TIMED_OUT);
+});
+
+test('DeleteRecords and retention reach sleeping followers', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1, 6);
+  await untilAsleep(cluster);
+  const leader = cluster.nodes.get(1)!;
+  let answer: readonly number[] | undefined;
+  leader.partition(clusterTopic, 0).deleteRecordsBefore(2, 5000, (...told) => void (answer = told));
+  await until(cluster, () => answer !== undefined, 'the deletion is answered');
+  assert.deepEqual(answer, [0, 2]);
+  await untilAsleep(cluster);
+  // As retention does, which tells nobody.
+  const partition = leader.partition(clusterTopic, 0);
+  partition.log.deleteRecordsBefore(5);
+  partition.published.start();
+  await untilAsleep(cluster);
+  for (const id of [1, 2, 3]) assert.equal(logOf(cluster, id).logStartOffset, 5);
+});
+
+test('a consumer is sent to the sleeping follower in its rack, and gets old and new records there', async () => {
+  const selector = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' };
+  const cluster = await start({ ...shortIdle, ...selector });
+  await produce(cluster, 1, 2);
+  await untilAsleep(cluster);
+  assert.equal((await cluster.fetchAndWait(3, 0, 0, 'rack-3')).highWatermark, 2n);
+  assert.deepEqual(openOn(cluster), [3]);
+  assert.equal((await cluster.fetchAndWait(1, 0, 2, 'rack-3')).preferredReadReplica, 3);
+  await produce(cluster, 1);
+  await pass(cluster, 200);
+  assert.equal((await cluster.fetchAndWait(3, 0, 2, 'rack-3')).highWatermark, 3n);
+});

@@ -48,7 +48,14 @@ export class FetcherSession {
       const asked = { entry, endOffset, lastEpoch, logStartOffset, partitionMaxBytes };
       this.asked.set(key, asked);
       const known = before.get(key);
-      if (this.epoch !== 0 && known !== undefined && isSame(known, asked)) continue;
+      if (this.epoch !== 0 && known !== undefined) {
+        if (isSame(known, asked)) continue;
+        // The leader would not repeat the high watermark that it told for the partition's earlier entry.
+        if (known.entry !== entry) {
+          this.broke();
+          return this.request(entries, settings, brokerEpoch);
+        }
+      }
       topicOf(wanted, topicId).push({
         partition,
         currentLeaderEpoch: leaderEpoch,

@@ -5,16 +5,15 @@ import { createTopic, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
 import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
-import { until } from '../support/nodes/until.ts';
+import { scrape } from '../support/nodes/read-metrics.ts';
+import { eventually, until } from '../support/nodes/until.ts';
 
 const topic = 'quiet';
 const partitions = 200;
 
-async function openPartitions(port: number): Promise<number> {
-  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-  const counts = [...text.matchAll(/^millrace_open_partitions\{.*\} (\d+)$/gm)];
-  assert.notEqual(counts.length, 0);
-  return counts.reduce((sum, [, count]) => sum + Number(count), 0);
+async function isAllClosed(port: number): Promise<boolean> {
+  const shards = (await scrape(port)).samples.filter(({ name }) => name === 'millrace_open_partitions');
+  return shards.length > 0 && shards.every(({ value }) => value === 0);
 }
 
 test('partitions sleep on all replicas, keep their records when a leader is killed, and wake with the next', async (t) => {
@@ -42,7 +41,7 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
   const untilAsleep = async (): Promise<void> => {
     const isInSync = async () => (await viewTopic(nodes, topic)).filter(({ isr }) => isr.length === 3).length;
     await until(async () => (await isInSync()) === partitions, 'all replicas are in sync');
-    for (const port of ports) await until(async () => (await openPartitions(port)) === 0, 'no partition is open');
+    for (const port of ports) await eventually(() => isAllClosed(port), 'no partition is open');
   };
   await produce();
   await untilAsleep();

@@ -203,6 +203,17 @@ test('a session names what is new, and forgets what is not followed any longer',
   assert.equal(script.asked(), '5/3 -1');
 });
 
+test('a new session begins if an answer may have gone to an earlier entry of a partition', () => {
+  const script = new Script();
+  script.add(0);
+  script.add(1);
+  script.fetcher.changed();
+  const log = script.add(0);
+  script.answerPartitions({ partitionIndex: 0, highWatermark: 10n });
+  assert.deepEqual(log.done, []);
+  assert.equal(script.asked(), '5/0 0@10 1@10');
+});
+
 test('a log whose directory has failed is not fetched any more, and nothing is asked where none is left', () => {
   const script = new Script();
   const logs = [script.add(0), script.add(1)];

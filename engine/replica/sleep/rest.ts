@@ -58,6 +58,10 @@ export class Rest {
     this.keeper?.roused(partition);
   }
 
+  get wasNeeded(): boolean {
+    return this.neededMs !== longAgo;
+  }
+
   /** A follower's fetch has named the partition; `nowMs` is the shard's time. */
   fetched(nowMs: number): void {
     this.fetchedMs = nowMs;

@@ -258,8 +258,7 @@ export class PartitionUpkeep {
       yield;
       const isUsed = Math.max(partition.lastUsedMs, partition.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
-      const { log, lastUsedMs } = partition;
-      const isLight = lastUsedMs === usedByReplicasMs && log.flushedOffset >= log.logEndOffset;
+      const isLight = partition.lastUsedMs === usedByReplicasMs && !partition.rest.wasNeeded;
       if (!this.replicas.dropIdle(partition, () => {})) continue;
       if (isLight) lightCloses += 1;
       else closes += 1;

@@ -1,7 +1,7 @@
 /** Three nodes in processes of their own, with partitions that fall asleep after a moment. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createTopic, readAll } from '../support/clients/calls.ts';
+import { isTopicMade, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
 import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
@@ -30,7 +30,8 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
   });
   await startAll(t, nodes);
   const replicas = Array.from({ length: partitions }, () => [1, 2, 3]);
-  await createTopic(places[0]!.port, topic, partitions, { replicas, configs: { 'min.insync.replicas': '2' } });
+  const options = { replicas, configs: { 'min.insync.replicas': '2' } };
+  await eventually(() => isTopicMade(places[0]!.port, topic, partitions, options), 'the topic is made');
   const producers = [0, 1].map((partition) => new PersistentProducer(nodes, topic, partition));
   const produce = async (): Promise<void> => {
     for (const producer of producers) {

@@ -23,7 +23,10 @@ function listening() {
   const listener = new CallListener({
     nodeId: 2,
     clock,
-    connection: { send: (_key, _version, body, _ms, answered) => void requests.push({ body, answered }), interrupt() {} },
+    connection: {
+      send: (_key, _version, body, _ms, answered) => void requests.push({ body, answered }),
+      interrupt() {},
+    },
     brokerEpoch: () => 7,
     settings: () => ({ maxWaitMs: 500, minBytes: 1, maxBytes: 1, partitionMaxBytes: 1, backoffMs: 1000, timeoutMs: 1 }),
     isAlive: () => true,

@@ -269,7 +269,6 @@ async function prepareJoining(
       .join(''),
   );
   const args = parseStorageArguments(['format', '-t', clusterId, '-c', file, '--no-initial-controllers']);
-  if (typeof args === 'string') throw new Error(args);
   const config = readBrokerConfig(file);
   await format(config, planFormat(config, args), true, () => {});
   return { ...node, file, directory };

@@ -6,15 +6,16 @@ import { hostMutations } from './hosts/mutations.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { range } from './run-seeds.ts';
 
-/** The first 31 find every mutation. */
-const seeds = byLength(31, 200);
-const seedsWithData = byLength(1, 10);
+/** The short form has the first seed that finds each mutation. */
+const seeds = byLength([1, 4, 7, 22, 23, 31], [...range(1, 200)]);
 
-test(`a vanished host is replaced in time, and no other is fenced early: seeds 1 to ${seeds}`, (t) =>
-  assertSeedsHold(t, range(1, seeds), { withHosts: true }));
+test(`a vanished host is replaced in time, and no other is fenced early: ${seeds.length} seeds`, (t) =>
+  assertSeedsHold(t, seeds, { withHosts: true }));
 
-test(`no record is lost when hosts vanish: seeds 1 to ${seedsWithData}`, (t) =>
-  assertSeedsHold(t, range(1, seedsWithData), { withHosts: true, withData: true }));
+for (const last of byLength([], [10])) {
+  test(`no record is lost when hosts vanish: seeds 1 to ${last}`, (t) =>
+    assertSeedsHold(t, range(1, last), { withHosts: true, withData: true }));
+}
 
 for (const mutation of byLength([], hostMutations)) {
   test(`the checkers of hosts find that ${mutation.name}`, async () => {

@@ -70,7 +70,7 @@ export const sleepLimits = {
   openedAtOnce: 4096,
   /** A replica that is still behind after this time no longer keeps the next one waiting. */
   turnMs: 10_000,
-  /** Replicas of a shard without a log that ask to join the ISR at a time, and in one request. */
+  /** Replicas of a shard without a log that join the ISR at a time, as follower and as leader; and in one request. */
   joinsAtOnce: 8192,
   joinsPerRequest: 1024,
   /** How long rows are gathered before their turns begin. */

@@ -1,4 +1,5 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { askForIsr } from '../ask-for-isr.ts';
 import type { ReplicaHost } from '../host.ts';
@@ -36,6 +37,8 @@ export class BlankLeaders {
     const term = partitions.termOf(row);
     this.look(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
+    // Changes of other ISRs wait behind these at the controller.
+    if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
     const nowMs = this.host.clock.monotonicMs();
     leadership.assign(term, 0, nowMs);

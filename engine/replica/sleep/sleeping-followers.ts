@@ -206,9 +206,10 @@ export class SleepingFollowers {
     });
   }
 
-  /** A broker that is fenced or shutting down joins no ISR. */
+  /** A broker that is fenced or shutting down joins no ISR. At a start, the logs with records are found first. */
   private get mayJoin(): boolean {
-    return this.joining.canBegin && this.host.replication.brokers.activeEpoch(this.nodeId) !== undefined;
+    const isStarted = this.replicas.hasStarted(this.replicas.metadata.partitions.rowCount - 1);
+    return isStarted && this.joining.canBegin && this.host.replication.brokers.activeEpoch(this.nodeId) !== undefined;
   }
 
   private *beginTurns(): Generator<void> {

@@ -5,10 +5,10 @@ import { errorCode } from '../protocol/errors.ts';
 import {
   type CallAnswer,
   type CallCursor,
+  type CalledPartition,
   type CallPage,
   type CallRequest,
   noCursor,
-  type PartitionName,
 } from '../protocol/wake-calls.ts';
 import { clusterName } from '../security/acl-codes.ts';
 import { askOwners, type OwnerItem, placeOf } from './ask-owners.ts';
@@ -107,7 +107,7 @@ function join(
   answer: (answer: CallAnswer) => void,
 ): void {
   const items: OwnerItem<JoinItem, boolean>[] = [];
-  const refused: PartitionName[] = [];
+  const refused: CalledPartition[] = [];
   // A follower asks again for those that are left out.
   for (const { topicId, partition, leaderEpoch } of joins.slice(0, sleepLimits.joinsPerRequest)) {
     const place = placeOf(services, services.topics.findByIdUuid(topicId), partition);

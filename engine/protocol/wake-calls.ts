@@ -21,12 +21,12 @@ export interface CallCursor {
 
 export const noCursor: CallCursor = { edition: 0, position: 0 };
 
-export interface PartitionName {
+export interface CalledPartition {
   readonly topicId: TopicId;
   readonly partition: number;
 }
 
-export interface Call extends PartitionName {
+export interface Call extends CalledPartition {
   /** False: the leader no longer needs the follower's fetches. */
   readonly isWanted: boolean;
 }
@@ -38,7 +38,7 @@ export interface CallPage extends CallCursor {
 }
 
 /** A replica that has no log asks to join the ISR. */
-export interface BlankJoin extends PartitionName {
+export interface BlankJoin extends CalledPartition {
   readonly leaderEpoch: number;
 }
 
@@ -55,7 +55,7 @@ export interface CallAnswer {
   readonly errorCode: number;
   readonly pages: readonly CallPage[];
   /** The joins for which the follower has to fetch, because the leader has a log. */
-  readonly refused: readonly PartitionName[];
+  readonly refused: readonly CalledPartition[];
 }
 
 const nameBytes = 20;
@@ -138,11 +138,11 @@ function readCursor(reader: Reader): CallCursor {
   return { edition: reader.int32(), position: reader.int32() };
 }
 
-function writeName(writer: Writer, { topicId, partition }: PartitionName): void {
+function writeName(writer: Writer, { topicId, partition }: CalledPartition): void {
   writer.uuid(topicId);
   writer.int32(partition);
 }
 
-function readName(reader: Reader): PartitionName {
+function readName(reader: Reader): CalledPartition {
   return { topicId: reader.uuid(), partition: reader.int32() };
 }

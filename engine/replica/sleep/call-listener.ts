@@ -10,11 +10,11 @@ import {
   type BlankJoin,
   type CallAnswer,
   type CallCursor,
+  type CalledPartition,
   type CallPage,
   type CallRequest,
   callRequestField,
   noCursor,
-  type PartitionName,
   readCallAnswer,
 } from '../../protocol/wake-calls.ts';
 import { Writer } from '../../protocol/writer.ts';
@@ -32,9 +32,9 @@ export interface CallListenerOptions {
   /** The state has become `listening` or `unserved`. */
   found(): void;
   /** The partition has to be fetched. */
-  called(name: PartitionName): void;
+  called(name: CalledPartition): void;
   /** The partition has to be fetched to join the ISR. */
-  refused(name: PartitionName): void;
+  refused(name: CalledPartition): void;
 }
 
 const version = 4;
@@ -60,7 +60,7 @@ export class CallListener {
     return this.wanted.size > 0;
   }
 
-  isCalled(name: PartitionName): boolean {
+  isCalled(name: CalledPartition): boolean {
     return this.wanted.has(keyOf(name));
   }
 
@@ -158,6 +158,6 @@ function answerIn(body: Uint8Array): CallAnswer | 'unserved' {
   return readCallAnswer(unknownTaggedFields) ?? 'unserved';
 }
 
-function keyOf({ topicId, partition }: PartitionName): string {
+function keyOf({ topicId, partition }: CalledPartition): string {
   return `${topicId}/${partition}`;
 }

@@ -1,6 +1,6 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
-import type { Call, CallCursor, CallPage, PartitionName } from '../../protocol/wake-calls.ts';
+import type { Call, CallCursor, CalledPartition, CallPage } from '../../protocol/wake-calls.ts';
 
 interface Entry extends Call {
   readonly replicas: readonly NodeId[];
@@ -29,7 +29,7 @@ export class Calls {
   }
 
   /** Calls these replicas, and no others. */
-  call(row: PartitionRow, { topicId, partition }: PartitionName, replicas: readonly NodeId[]): void {
+  call(row: PartitionRow, { topicId, partition }: CalledPartition, replicas: readonly NodeId[]): void {
     const known = this.wanted.get(row)?.replicas;
     if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
     this.dismiss(row);

@@ -1,13 +1,13 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
-import type { BlankJoin, PartitionName } from '../../protocol/wake-calls.ts';
+import type { BlankJoin, CalledPartition } from '../../protocol/wake-calls.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
 import { CallListener } from './call-listener.ts';
 import type { SleepOptions } from './sleep-options.ts';
-import { Turns } from './turns.ts';
+import { RowTurns } from './turns.ts';
 
 interface Leader {
   readonly listener: CallListener;
@@ -26,9 +26,9 @@ export class SleepingFollowers {
   private readonly options: SleepOptions;
   private readonly nodeId: NodeId;
   private readonly leaders = new Map<NodeId, Leader>();
-  private readonly opening = new Turns(sleepLimits.openedAtOnce);
+  private readonly opening = new RowTurns(sleepLimits.openedAtOnce);
   /** Replicas without a log that ask to join the ISR. */
-  private readonly joining = new Turns(sleepLimits.joinsAtOnce);
+  private readonly joining = new RowTurns(sleepLimits.joinsAtOnce);
   /** The lists of replicas and directories that were looked at last: neighbours mostly have the same. */
   private lastPlace = { replicas: -1, directories: -1, isGone: false };
   private isPlanned = false;
@@ -128,7 +128,7 @@ export class SleepingFollowers {
     return listener.hasCalls && listener.isCalled(this.nameOf(row));
   }
 
-  private nameOf(row: PartitionRow): PartitionName {
+  private nameOf(row: PartitionRow): CalledPartition {
     const { topics, partitions } = this.replicas.metadata;
     return { topicId: topics.idOf(partitions.topicRow(row)), partition: partitions.partition(row) };
   }
@@ -165,7 +165,7 @@ export class SleepingFollowers {
     return listener;
   }
 
-  private rowOf({ topicId, partition }: PartitionName): PartitionRow {
+  private rowOf({ topicId, partition }: CalledPartition): PartitionRow {
     const { topics } = this.replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);
     return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);

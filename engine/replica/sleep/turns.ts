@@ -1,7 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 
 /** Rows take turns, so that only a limited number of them is worked on at a time. The others wait in order. */
-export class Turns {
+export class RowTurns {
   private readonly most: number;
   private readonly waiting = new Set<PartitionRow>();
   /** When each turn began. */

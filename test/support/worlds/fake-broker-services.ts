@@ -295,9 +295,7 @@ export class FakeBroker {
       clock,
       random: new SeededRandom(2),
       logger,
-      topics: metadata.topics,
-      partitions: metadata.partitions,
-      runtime: metadata.runtime,
+      ...{ topics: metadata.topics, partitions: metadata.partitions, runtime: metadata.runtime },
       produce: {
         start: (call) => {
           this.produceCalls.push(call);

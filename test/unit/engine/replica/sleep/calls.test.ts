@@ -9,7 +9,7 @@ import { type CallAnswer, callAnswerField, noCursor, readCallRequest } from '#en
 import { Writer } from '#engine/protocol/writer.ts';
 import { CallListener } from '#engine/replica/sleep/call-listener.ts';
 import { Calls } from '#engine/replica/sleep/calls.ts';
-import { Turns } from '#engine/replica/sleep/turns.ts';
+import { RowTurns } from '#engine/replica/sleep/turns.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
@@ -108,7 +108,7 @@ test('a call ends the wait of its own followers only', () => {
 });
 
 test('rows get their turns in order, and no more than the limit at a time', () => {
-  const turns = new Turns(2);
+  const turns = new RowTurns(2);
   assert.deepEqual(
     [1, 2, 3, 4, 5].map((row) => turns.tryAtOnce(row, row)),
     [true, true, false, false, false],

@@ -171,7 +171,8 @@ test('without the key, what waits is still delivered once, also by a new replica
   assert.deepEqual(await values(), ['after']);
   cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
   cluster.publish();
-  await cluster.run(10_500, 50);
+  // A follower hears of the high watermark with its next answer, up to half a second after the delivery.
+  await cluster.run(11_000, 50);
   for (const id of [1, 2]) assert.deepEqual(await values(id), ['after', 'before']);
 });
 

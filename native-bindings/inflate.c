@@ -82,10 +82,35 @@ static inline bool read_more(Bytes *from, size_t *length) {
   return true;
 }
 
+/* The longest literal and match whose lengths fit into a token. */
+#define SHORT_LITERAL 14
+#define SHORT_MATCH 18
+
+/*
+ * Most sequences are short, and far from the ends. They are copied at their greatest length, because a processor cannot
+ * foresee a branch on their real one. False for any other sequence, valid or not; then nothing has changed.
+ */
+static inline bool copy_short_sequence(Bytes *from, uint8_t **to, const uint8_t *start, const uint8_t *limit) {
+  if (left(*from) < 1 + SHORT_LITERAL + 2 || limit - *to < SHORT_LITERAL + SHORT_MATCH) return false;
+  size_t literal = *from->at >> 4, match = (*from->at & 15) + 4u;
+  if (literal > SHORT_LITERAL || match > SHORT_MATCH) return false;
+  const uint8_t *behind = from->at + 1 + literal;
+  uint8_t *middle = *to + literal;
+  size_t offset = behind[0] | (size_t)behind[1] << 8;
+  if (offset < STEP || offset > (size_t)(middle - start)) return false;
+  memcpy(*to, from->at + 1, STEP);
+  memcpy(middle, middle - offset, STEP);
+  memcpy(middle + STEP, middle - offset + STEP, SHORT_MATCH - STEP);
+  from->at = behind + 2;
+  *to = middle + match;
+  return true;
+}
+
 /* Returns the bytes written to `to`, at most up to `limit`; copies may write beyond that, up to `end`. */
 static int64_t lz4_block(Bytes from, uint8_t *to, const uint8_t *limit, const uint8_t *end) {
   const uint8_t *start = to;
   while (from.at < from.end) {
+    if (copy_short_sequence(&from, &to, start, limit)) continue;
     uint8_t token = *from.at++;
     size_t length = token >> 4;
     if (length == 15 && !read_more(&from, &length)) return CORRUPT;

@@ -111,6 +111,28 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
     });
   }
 
+  test('lz4: short sequences of every length and distance come to the same as in TypeScript', () => {
+    const head = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0]);
+    head[6] = (xxhash32(head, 4, 6) >>> 8) & 0xff;
+    const letters = (count: number, first: number) => Array.from({ length: count }, (_, index) => first + index);
+    for (let token = 0; token < 0xf0; token++) {
+      const literal = letters(token >> 4, 100);
+      const more = (token & 15) === 15 ? [0] : [];
+      // Before the sequence lie 18 bytes.
+      for (let offset = 0; offset <= 19 + literal.length; offset++) {
+        const [first, last] = [letters(14, 1), letters(14, 200)];
+        const block = [0xe0, ...first, 14, 0, token, ...literal, offset, 0, ...more, 0xe0, ...last];
+        const frame = Buffer.concat([head, Buffer.from([block.length, 0, 0, 0, ...block, 0, 0, 0, 0])]);
+        const ours = outcome(() => inflateBriefly(compressionCodec.lz4, frame));
+        assert.equal(ours === 'corrupt', offset === 0 || offset > 18 + literal.length);
+        assert.deepEqual(
+          ours,
+          outcome(() => plainCompression.decompress(compressionCodec.lz4, frame, limitBytes)),
+        );
+      }
+    }
+  });
+
   test('lz4: checksums of blocks and content are looked at, and frames refused that consumers do not read', () => {
     const sum = (bytes: Uint8Array): Uint8Array => {
       const four = Buffer.alloc(4);

@@ -12,6 +12,8 @@ export const fetchVersion = 17;
 interface Asked extends FollowerPosition {
   readonly entry: FollowedEntry;
   readonly partitionMaxBytes: number;
+  /** The last request that was for this partition. */
+  round: number;
 }
 
 interface TopicPartitions<T> {
@@ -29,7 +31,8 @@ export class FetcherSession {
   /** 0: the next request begins a session, and names everything. */
   private epoch = 0;
   /** What the leader was asked for, by topic id and partition. */
-  private asked = new Map<string, Asked>();
+  private readonly asked = new Map<string, Asked>();
+  private round = 0;
 
   constructor(nodeId: NodeId) {
     this.nodeId = nodeId;
@@ -37,25 +40,26 @@ export class FetcherSession {
 
   /** The next request, for exactly these partitions. */
   request(entries: readonly FollowedEntry[], settings: FetcherSettings, brokerEpoch: number): Uint8Array {
-    const before = this.asked;
-    this.asked = new Map();
+    if (this.epoch === 0) this.asked.clear();
+    this.round += 1;
+    const { round } = this;
+    const { partitionMaxBytes } = settings;
     const wanted = new Map<TopicId, TopicPartitions<Init<FetchPartition>>>();
     for (const entry of entries) {
-      const { topicId, partition, leaderEpoch, log } = entry.followed;
-      const { endOffset, lastEpoch, logStartOffset } = log.position();
-      const { partitionMaxBytes } = settings;
-      const key = keyOf(topicId, partition);
-      const asked = { entry, endOffset, lastEpoch, logStartOffset, partitionMaxBytes };
-      this.asked.set(key, asked);
-      const known = before.get(key);
-      if (this.epoch !== 0 && known !== undefined) {
-        if (isSame(known, asked)) continue;
-        // The leader would not repeat the high watermark that it told for the partition's earlier entry.
-        if (known.entry !== entry) {
-          this.broke();
-          return this.request(entries, settings, brokerEpoch);
-        }
+      const position = entry.followed.log.position();
+      const known = this.epoch === 0 ? undefined : this.asked.get(entry.key);
+      // The leader would not repeat the high watermark that it told for the partition's earlier entry.
+      if (known !== undefined && known.entry !== entry) {
+        this.broke();
+        return this.request(entries, settings, brokerEpoch);
       }
+      if (known !== undefined && isSame(known, position, partitionMaxBytes)) {
+        known.round = round;
+        continue;
+      }
+      const { endOffset, lastEpoch, logStartOffset } = position;
+      const { topicId, partition, leaderEpoch } = entry.followed;
+      this.asked.set(entry.key, { entry, endOffset, lastEpoch, logStartOffset, partitionMaxBytes, round });
       topicOf(wanted, topicId).push({
         partition,
         currentLeaderEpoch: leaderEpoch,
@@ -66,11 +70,11 @@ export class FetcherSession {
       });
     }
     const forgotten = new Map<TopicId, TopicPartitions<number>>();
-    if (this.epoch !== 0) {
-      for (const [key, { entry }] of before) {
-        if (this.asked.has(key)) continue;
-        topicOf(forgotten, entry.followed.topicId).push(entry.followed.partition);
-      }
+    for (const known of this.asked.values()) {
+      if (known.round === round) continue;
+      const { key, followed } = known.entry;
+      this.asked.delete(key);
+      topicOf(forgotten, followed.topicId).push(followed.partition);
     }
     const writer = new Writer();
     encodeFetchRequest(
@@ -93,8 +97,7 @@ export class FetcherSession {
   }
 
   asksFor(entry: FollowedEntry): boolean {
-    const { topicId, partition } = entry.followed;
-    return this.asked.get(keyOf(topicId, partition))?.entry === entry;
+    return this.asked.get(entry.key)?.entry === entry;
   }
 
   entryOf(topicId: TopicId, partition: number): FollowedEntry | undefined {
@@ -103,9 +106,8 @@ export class FetcherSession {
 
   /** Whether the log is still at the offset that was asked for. */
   isAsAsked(entry: FollowedEntry): boolean {
-    const { topicId, partition, log } = entry.followed;
-    const asked = this.asked.get(keyOf(topicId, partition));
-    const { endOffset, lastEpoch } = log.position();
+    const asked = this.asked.get(entry.key);
+    const { endOffset, lastEpoch } = entry.followed.log.position();
     return asked?.entry === entry && asked.endOffset === endOffset && asked.lastEpoch === lastEpoch;
   }
 
@@ -132,7 +134,7 @@ export class FetcherSession {
   }
 }
 
-function keyOf(topicId: TopicId, partition: number): string {
+export function keyOf(topicId: TopicId, partition: number): string {
   return `${topicId}/${partition}`;
 }
 
@@ -145,12 +147,11 @@ function topicOf<T>(topics: Map<TopicId, TopicPartitions<T>>, topicId: TopicId):
   return topic.partitions;
 }
 
-function isSame(a: Asked, b: Asked): boolean {
+function isSame(asked: Asked, position: FollowerPosition, partitionMaxBytes: number): boolean {
   return (
-    a.entry === b.entry &&
-    a.endOffset === b.endOffset &&
-    a.lastEpoch === b.lastEpoch &&
-    a.logStartOffset === b.logStartOffset &&
-    a.partitionMaxBytes === b.partitionMaxBytes
+    asked.endOffset === position.endOffset &&
+    asked.lastEpoch === position.lastEpoch &&
+    asked.logStartOffset === position.logStartOffset &&
+    asked.partitionMaxBytes === partitionMaxBytes
   );
 }

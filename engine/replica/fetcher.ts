@@ -8,7 +8,7 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
-import { FetcherSession, fetchVersion } from './fetcher-session.ts';
+import { FetcherSession, fetchVersion, keyOf } from './fetcher-session.ts';
 import type { CopyOutcome, FollowedLog } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
 import { askForOffsets, type LeaderOffset } from './leader-offsets.ts';
@@ -68,6 +68,8 @@ type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' 
 
 export class FollowedEntry {
   readonly followed: Followed;
+  /** Its name in the session, which every request looks up. */
+  readonly key: string;
   state: FollowedState = 'fetching';
   /** Monotonic: the partition is not fetched before this time. */
   delayedUntilMs = Number.NEGATIVE_INFINITY;
@@ -77,6 +79,7 @@ export class FollowedEntry {
 
   constructor(followed: Followed) {
     this.followed = followed;
+    this.key = keyOf(followed.topicId, followed.partition);
   }
 }
 

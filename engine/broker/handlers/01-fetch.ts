@@ -165,7 +165,7 @@ function targetOf(
 ): FetchTarget | number {
   const { topics, partitions } = services;
   const byId = request.version >= topicIdsSince;
-  const topicRow = byId ? topics.findByIdUuid(partition.topic) : topics.findByNameString(partition.topic);
+  const topicRow = byId ? topics.findById(partition.topicBytes, 0) : topics.findByNameString(partition.topic);
   const { access } = request;
   if (!access.isFree && !request.exchange.isOfReplica && !(byId && topicRow < 0)) {
     const name = byId ? topics.nameOf(topicRow) : partition.topic;

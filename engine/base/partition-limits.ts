@@ -73,6 +73,9 @@ export const sleepLimits = {
   /** Replicas of a shard without a log that join the ISR at a time, as follower and as leader; and in one request. */
   joinsAtOnce: 8192,
   joinsPerRequest: 1024,
+  /** If a shard has more open replicas, its leaders rest after `crowdedRestMs`: each fetch looks at all that do not. */
+  crowdedReplicas: 500,
+  crowdedRestMs: 1000,
   /** How long rows are gathered before their turns begin. */
   gatherMs: 2,
   /** Calls of one shard in one answer. */

@@ -60,10 +60,7 @@ export class ShardReplicas implements PartitionSource {
   private readonly partitions = new Map<PartitionRow, Partition>();
   /** Partitions in unclean directories whose logs this process has closed itself: they open without recovery. */
   private readonly closedHere = new Set<PartitionRow>();
-  /**
-   * Logs that a process left open when it died. Replicas are opened when their logs are recovered, or when a request
-   * names them.
-   */
+  /** Logs that a dead process left open. Their replicas are opened after recovery, or when a request names them. */
   private readonly unrecovered = new Set<PartitionRow>();
   readonly names = new NameLocks();
   private readonly retirement: LogRetirement;
@@ -289,6 +286,7 @@ export class ShardReplicas implements PartitionSource {
     const { row } = partition.identity;
     if (this.partitions.get(row) !== partition || !partition.isIdle || this.isClosing) return false;
     this.partitions.delete(row);
+    this.sleepers?.closed(partition);
     // A fetch that still holds the object must not change the ISR through it.
     if (partition.hasOtherReplicas) partition.goOffline(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.closeLog(partition, done);

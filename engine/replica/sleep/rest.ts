@@ -1,3 +1,4 @@
+import { sleepLimits } from '../../base/partition-limits.ts';
 import type { Partition } from '../partition.ts';
 
 /** What a partition's rest needs from its shard. */
@@ -6,8 +7,8 @@ export interface RestKeeper {
   roused(partition: Partition): void;
   /** Whether a new object would know all that the leader knows about its ISR. */
   isIsrPublished(partition: Partition): boolean;
-  /** How long a leader stays open after a follower's fetch. */
-  lingerMs(): number;
+  /** How long a replica stays open after its log has changed. */
+  idleMs(): number;
 }
 
 const longAgo = Number.NEGATIVE_INFINITY;
@@ -89,8 +90,11 @@ export class Rest {
     const { partition, keeper } = this;
     if (!this.isResting || keeper === undefined || !partition.hasLog) return false;
     if (partition.isToLead || !partition.isStill) return false;
+    // It may have rested early, and closing costs a flush.
+    if (partition.host.sharedMs() - this.neededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
-    const isFetched = partition.host.clock.monotonicMs() - this.fetchedMs < keeper.lingerMs();
+    const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);
+    const isFetched = partition.host.clock.monotonicMs() - this.fetchedMs < lingerMs;
     return !isFetched && partition.followerWatches.isEmpty && !this.hasChanged && keeper.isIsrPublished(partition);
   }
 

@@ -24,7 +24,7 @@ export class Sleepers implements RestKeeper {
   private readonly blank: BlankLeaders;
   /** When each broker last asked for calls. */
   private readonly heardMs = new Map<NodeId, number>();
-  /** No partition that rests has had a transaction's marker since then, on the clock that all threads share. */
+  /** No partition that was closed has had a transaction's marker since then, on the clock that all threads share. */
   private lastMarkerMs = 0;
   private isLooking = false;
 
@@ -44,6 +44,11 @@ export class Sleepers implements RestKeeper {
     partition.leadership = this.blank.leadershipOf(partition.identity.row);
     // The last object knew when transactions had ended.
     partition.ledSinceMs = this.lastMarkerMs;
+  }
+
+  /** The object of an idle partition is dropped. */
+  closed({ rest }: Partition): void {
+    this.lastMarkerMs = Math.max(this.lastMarkerMs, rest.neededMs);
   }
 
   imageChanged(row: PartitionRow): void {
@@ -84,8 +89,8 @@ export class Sleepers implements RestKeeper {
     return leadership === null || (!leadership.isChanging && leadership.partitionEpoch <= published);
   }
 
-  lingerMs(): number {
-    return Math.min(this.replicas.idleMs, sleepLimits.lingerMs);
+  idleMs(): number {
+    return this.replicas.idleMs;
   }
 
   /** A follower waits for calls: see `Calls.wait`. */
@@ -127,7 +132,6 @@ export class Sleepers implements RestKeeper {
     rest.look();
     if (!rest.isResting && this.mayRest(partition)) {
       rest.isResting = true;
-      this.lastMarkerMs = Math.max(this.lastMarkerMs, rest.neededMs);
       this.parts.followers?.remove(identity.row);
     }
     if (partition.role !== 'leader') return;
@@ -138,6 +142,8 @@ export class Sleepers implements RestKeeper {
   private mayRest(partition: Partition): boolean {
     if (partition.role === 'follower') return this.followers.maySleep(partition);
     const { rest } = partition;
-    return this.host.sharedMs() - rest.neededMs >= this.replicas.idleMs && rest.isLevelAsLeader;
+    const isCrowded = this.replicas.liveCount > sleepLimits.crowdedReplicas;
+    const restMs = isCrowded ? Math.min(this.idleMs(), sleepLimits.crowdedRestMs) : this.idleMs();
+    return this.host.sharedMs() - rest.neededMs >= restMs && rest.isLevelAsLeader;
   }
 }

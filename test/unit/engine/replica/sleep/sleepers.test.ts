@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
@@ -72,6 +73,26 @@ test('an idle partition falls asleep, changes its leader while it sleeps, and wa
   assert.deepEqual(openOn(cluster), [2], 'a reader needs no follower');
   assert.equal(await produce(cluster, 2), 3);
   for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
+});
+
+test('very many partitions are not fetched between their records, but stay open', async () => {
+  const count = sleepLimits.crowdedReplicas + 1;
+  // These have the same leader and shard.
+  const indexes = Array.from({ length: count }, (_, place) => 6 * place);
+  const cluster = await start({}, 6 * count);
+  const restingOn = (id: number): number[] =>
+    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).rest.isResting);
+  let acknowledged = 0;
+  for (const index of indexes) {
+    cluster.produce(1, index, testBatch(), (produced) => void (acknowledged += Number(produced?.errorCode === 0)));
+  }
+  await until(cluster, () => acknowledged === count, 'all records are acknowledged');
+  // Idle partitions are looked for in this time.
+  await pass(cluster, 11_000);
+  for (const index of indexes) assert.deepEqual(openOn(cluster, index), [1, 2, 3]);
+  for (const id of [1, 2, 3]) assert.deepEqual(restingOn(id), indexes);
+  assert.equal(await produce(cluster, 1), 1);
+  assert.equal(logOf(cluster, 3).logEndOffset, 2);
 });
 
 test('a follower that died in its sleep leaves the ISR when a record needs it, and only then', async () => {

@@ -1,7 +1,7 @@
 /** Requests of streams groups, each told to Apache Kafka and to a node of ours, whose answers must be the same. */
 
 import assert from 'node:assert/strict';
-import { partitionOf, subtopologyOf } from '#engine/groups/streams/tasks.ts';
+import { eachTask, isSameMap, partitionOf, subtopologyOf, type TaskLists } from '#engine/groups/streams/tasks.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ListGroupsResponse } from '#engine/protocol/generated/list-groups-response.js';
@@ -56,16 +56,36 @@ export class Twins {
   async same<T>(key: number, version: number, request: object, plain = (answer: T): unknown => answer): Promise<T> {
     const [theirs, ours] = await this.each<T>(key, version, request);
     this.said.push(`${key} ${json(request)}`);
-    assert.deepEqual(
-      inOneOrder(plain(ours!)),
-      inOneOrder(plain(theirs!)),
-      `after\n${this.said.slice(-12).join('\n')}\nours   ${json(inOneOrder(ours))}\ntheirs ${json(inOneOrder(theirs))}`,
-    );
+    this.compare(plain(ours!), plain(theirs!));
     return ours!;
   }
 
-  beat(request: Beat, version = 1): Promise<StreamsGroupHeartbeatResponse> {
-    return this.same(apiKey.StreamsGroupHeartbeat, version, request);
+  private compare(ours: unknown, theirs: unknown): void {
+    assert.deepEqual(
+      inOneOrder(ours),
+      inOneOrder(theirs),
+      `after\n${this.said.slice(-12).join('\n')}\nours   ${json(inOneOrder(ours))}\ntheirs ${json(inOneOrder(theirs))}`,
+    );
+  }
+
+  /** Only Millrace repeats the tasks of a member that names other ones. They must be those that Apache Kafka shows. */
+  async beat(request: Beat, version = 1): Promise<StreamsGroupHeartbeatResponse> {
+    const [theirs, ours] = await this.each<StreamsGroupHeartbeatResponse>(
+      apiKey.StreamsGroupHeartbeat,
+      version,
+      request,
+    );
+    this.said.push(`${apiKey.StreamsGroupHeartbeat} ${json(request)}`);
+    let repeated = {};
+    if (theirs!.errorCode === 0 && theirs!.memberEpoch > 0 && theirs!.activeTasks === null && request.activeTasks) {
+      const { members } = (await this.describe(request.groupId!)).groups[0]!;
+      const { assignment } = members.find(({ memberId }) => memberId === request.memberId)!;
+      const { activeTasks, standbyTasks, warmupTasks } = assignment;
+      const owned = new Map(eachTask(request as TaskLists));
+      if (!isSameMap(owned, new Map(eachTask(assignment)))) repeated = { activeTasks, standbyTasks, warmupTasks };
+    }
+    this.compare(ours, { ...theirs, ...repeated });
+    return ours!;
   }
 
   describe(groupId: string): Promise<StreamsGroupDescribeResponse> {

@@ -7,9 +7,10 @@ import {
 import type { GroupContext } from '../types.ts';
 import { asksForDescription } from './descriptions.ts';
 import { isSameEndpoint, type StreamsMember } from './member.ts';
+import { ownedBy } from './request-checks.ts';
 import type { ServedStreams } from './served-streams.ts';
 import type { StreamsSettings } from './settings.ts';
-import { isSameMap, listsOf } from './tasks.ts';
+import { eachTask, isSameMap, listsOf } from './tasks.ts';
 import type { TopicView } from './topic-view.ts';
 
 /** What a heartbeat led to. */
@@ -52,12 +53,18 @@ export function answerOf(
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: [...statusOf(served, outcome, isRecent)],
-    ...(request.memberEpoch === 0 || hasOtherTasks ? listsOf(member.assigned) : {}),
+    ...(hasOtherTasks || lacksTasks(request, member) ? listsOf(member.assigned) : {}),
     topologyDescriptionRequired: mayDescribe && asksForDescription(context, served),
     endpointInformationEpoch: served.endpointEpoch,
     partitionsByUserEndpoint: knowsEndpoints ? null : view.endpointsOf(group.members.values()),
   };
   return { response, missing: view.layout.kind === 'waiting' ? view.layout.missing : [] };
+}
+
+/** A member joins, or names other tasks than its own: the answer with these may have been lost. */
+function lacksTasks(request: StreamsHeartbeatCall['request'], { assigned }: StreamsMember): boolean {
+  const owned = ownedBy(request);
+  return request.memberEpoch === 0 || (owned !== null && !isSameMap(new Map(eachTask(owned)), assigned));
 }
 
 function* statusOf(served: ServedStreams, outcome: Outcome, isRecent: boolean): Generator<Status> {

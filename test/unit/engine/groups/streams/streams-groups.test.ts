@@ -47,6 +47,21 @@ test('a member is removed when its session ends, or when it does not give tasks 
   }
 });
 
+test('a member that has missed an answer is told its tasks again', () => {
+  const world = new StreamsWorld();
+  const [a, b] = [world.thread('a'), world.thread('b')];
+  const missAnswer = (thread: typeof a) => world.call(world.heartbeatOf(thread.heartbeat())).response.activeTasks;
+  world.rounds(a);
+  world.beat(b);
+  assert.ok(missAnswer(a), 'it is told to give tasks up');
+  world.rounds(a);
+  assert.equal(a.tasks.size, 3);
+  assert.ok(missAnswer(b), 'it is given these');
+  world.rounds(b);
+  assert.equal(b.tasks.size, 3);
+  assert.equal(missAnswer(b), undefined);
+});
+
 test('a group waits for its topics, and loses its tasks when they no longer fit', () => {
   const world = new StreamsWorld();
   const a = world.thread('a');

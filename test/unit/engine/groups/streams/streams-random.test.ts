@@ -79,15 +79,9 @@ class Run {
         if (response.errorCode === undefined) {
           thread.hear(response);
           this.threads.set(thread, sentMs);
-        } else if (fencing.includes(response.errorCode) || (thread.epoch > 0 && this.mayHaveMissed(response.errorCode)))
-          thread.loseAll();
+        } else if (fencing.includes(response.errorCode)) thread.loseAll();
       },
     );
-  }
-
-  /** After a time-out the records may still be committed, and the answer with the new tasks is lost. */
-  private mayHaveMissed(code: number): boolean {
-    return code === errorCode.COORDINATOR_NOT_AVAILABLE && this.world.held.length > 0;
   }
 
   private check(): void {

@@ -149,7 +149,11 @@ export class Queues extends Records {
     if (leader === undefined || image === undefined || this.isReading) return;
     const topic = topicOf(image, deadLetterTopic);
     if (topic === undefined) {
-      const configs = [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }];
+      const configs = [
+        { name: 'errors.deadletterqueue.group.enable', value: 'true' },
+        // Letters have the time of the broker that writes them, and two clocks may have jumped apart.
+        { name: 'message.timestamp.after.max.ms', value: '7200000' },
+      ];
       const topics = [{ name: deadLetterTopic, numPartitions: 1, replicationFactor: 3, configs }];
       this.admin.ask(leader.id, apiKey.CreateTopics, 7, { topics, timeoutMs: 2_000 }, () => {});
       return;

@@ -13,6 +13,7 @@ interface Row {
 const row = (workload: string, figure: string, label: string): Row => ({ workload, figure, label });
 
 export const manyPartitions = 'partitions n=2000000';
+const manyReplicas = 'partitions n=700000 nodes=3 replicas=3';
 
 const openMessagingRows = (suffix: string, where: string): Row[] => [
   row(highestRate + suffix, 'records/s', `OpenMessaging${where}, highest rate of 1 KB records, records/s`),
@@ -121,6 +122,12 @@ const rows: readonly Row[] = [
   row(manyPartitions, 'start s', 'the same, until the node serves again, s'),
   row(manyPartitions, 'start after kill s', 'the same after kill -9, s'),
   row(manyPartitions, 'produce after kill s', 'the same, until 20,000 of them were produced to, s'),
+  row(manyReplicas, 'create s', '700,000 partitions with three replicas on three nodes, until they are made, s'),
+  row(manyReplicas, 'idle MB', 'the same, resident memory of all nodes, MB'),
+  row(manyReplicas, 'produce s', 'the same, first records in 7,000 of them, one after the other, s'),
+  row(manyReplicas, 'node lost s', 'the same, kill -9 of a node, until its third of these was produced to again, s'),
+  row(manyReplicas, 'node back s', 'the same, until that node leads them again, s'),
+  row(manyReplicas, 'move s', 'the same, 100,000 replicas move to a fourth node, s'),
 ];
 
 const head = [

@@ -11,7 +11,8 @@
  * first byte; 0 looks nowhere. answers: 0 where none are to come (acks=0). gather: how many frames one system call may
  * send. rate: 0 sends as much as goes; what is counted then is what was answered (or, without answers, taken by the
  * kernel) between the end of the warm-up and the end of the run; where that is nothing, the run goes on until something
- * was, for a minute at most: a broker that has just started may take longer than a short run. With a rate each connection sends so many requests a
+ * was, for a minute at most: a broker that has just started may take longer than a short run. A request's time runs from
+ * the moment at which it had a place in flight, so that a broker with small socket buffers hides no waiting. With a rate each connection sends so many requests a
  * second, the connections one after the other; a request's time runs from the moment at which it was due, even where it
  * had to wait for room in flight or in the socket, and all that were due between the end of the warm-up and the end of
  * the run count: the client waits for their answers. One line of JSON at the end. Times are monotonic.
@@ -179,7 +180,9 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
       uint32_t left = f->length - c->offset;
       if (c->offset == 0) {
         int at = (c->ring_head + (answers ? c->in_flight++ : 0)) % MAX_IN_FLIGHT;
-        c->sent_at[at] = interval_ns > 0 ? due_ns(c, c->begun) : now;
+        if (interval_ns > 0) c->sent_at[at] = due_ns(c, c->begun);
+        else if (!answers) c->sent_at[at] = now;
+        else if (c->begun < max_in_flight) c->sent_at[at] = start_ns; /* for all others: see `answered` */
         c->sent_bytes[at] = f->length;
         c->begun++;
       }
@@ -202,6 +205,8 @@ static void answered(Connection *c, Worker *w, uint32_t size, int64_t now) {
   c->ring_head = (at + 1) % MAX_IN_FLIGHT;
   c->in_flight--;
   counted(w, c->sent_bytes[at], size, c->sent_at[at], now);
+  /* The request that takes this place in flight waits from now on, even if the socket has no room for it yet. */
+  if (interval_ns == 0) c->sent_at[(at + max_in_flight) % MAX_IN_FLIGHT] = now;
 }
 
 static void landed(Connection *c, Worker *w, const char *bytes, ssize_t length, int64_t now) {

@@ -42,6 +42,26 @@ test('a request that a stall held up counts from when it was due, not from when 
   assert.ok(round.latencyUs.p50 >= (stallMs / 2 - 20) * 1000, `${round.latencyUs.p50} us for half of them`);
 });
 
+test('at full speed a request counts from when it had its place in flight, though the socket was full', async (t) => {
+  if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
+  const [stallMs, inFlight] = [600, 40];
+  const large = { recordBytes: 1000, batchBytes: 1_000_000 };
+  const frames = await produceFrames({ topic, connections: 1, shape: large, acks: -1 });
+  const target = await serve(t, (socket) => {
+    let [bytes, answered] = [0, 0];
+    socket.pause().on('data', (chunk) => {
+      bytes += chunk.length;
+      const whole = Math.min(inFlight, Math.floor(bytes / frames.frames[0].bytes.length));
+      for (; answered < whole; answered++) socket.write(frames.answers[0]);
+    });
+    setTimeout(() => socket.resume(), stallMs);
+  });
+  const load = { ...usual, connections: 1, inFlight, warmUpMs: 0, durationMs: 2 * stallMs };
+  const { latencyUs } = await runClient(target, frames, load);
+  // The kernel takes only the first few requests before the stall ends.
+  assert.ok(latencyUs.p50 >= 0.9 * stallMs * 1000, `${latencyUs.p50} us for half of them`);
+});
+
 test('a run in which nothing was answered goes on until something is', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const round = await againstStall(t, 400, { warmUpMs: 20, durationMs: 20 });
@@ -87,27 +107,27 @@ async function againstStall(
   load: { readonly durationMs: number; readonly warmUpMs?: number; readonly rate?: number },
 ): Promise<Round> {
   const frames = await produceFrames({ topic, connections: 1, shape, acks: -1 });
-  const server = createServer((socket) => answerAfter(socket, stallMs, frames.answers[0]));
+  const target = await serve(t, (socket) => answerAfter(socket, stallMs, frames.answers[0]));
+  return runClient(target, frames, { ...usual, warmUpMs: 0, ...load, connections: 1, inFlight: 1 });
+}
+
+async function serve(t: TestContext, accepted: (socket: Socket) => void): Promise<Target> {
+  const server = createServer((socket) => {
+    // The client goes when it has counted what it wants, whatever is on its way to it.
+    socket.on('error', (error: NodeJS.ErrnoException) => assert.ok(['ECONNRESET', 'EPIPE'].includes(error.code ?? '')));
+    accepted(socket);
+  });
   t.after(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
   assert.ok(address !== null && typeof address === 'object');
-  const target: Target = {
-    name: 'sink',
-    port: address.port,
-    pid: process.pid,
-    startMs: null,
-    stop: () => Promise.resolve(''),
-  };
-  return runClient(target, frames, { ...usual, warmUpMs: 0, ...load, connections: 1, inFlight: 1 });
+  return { name: 'sink', port: address.port, pid: process.pid, startMs: null, stop: () => Promise.resolve('') };
 }
 
 function answerAfter(socket: Socket, stallMs: number, answer: Buffer): void {
   let bytes = Buffer.alloc(0);
   let owed = 0;
   let isOpen = false;
-  // The client goes when it has counted what it wants, whatever is on its way to it.
-  socket.on('error', (error: NodeJS.ErrnoException) => assert.ok(['ECONNRESET', 'EPIPE'].includes(error.code ?? '')));
   const answerAll = () => {
     for (; owed > 0; owed--) socket.write(answer);
   };

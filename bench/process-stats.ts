@@ -1,7 +1,9 @@
 /** What the kernel counts of a process, and what this machine is. Linux only: it reads /proc. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
+
+const congestionControlFile = '/proc/sys/net/ipv4/tcp_congestion_control';
 
 let knownTicksPerSecond = 0;
 
@@ -40,6 +42,10 @@ export function describeMachine(): object {
     cores: cores.length,
     memoryMb: Math.round(totalmem() / 1024 / 1024),
     system: `${platform()} ${release()} ${arch()}`,
+    // BBR paces its packets with timers even on loopback, which costs a sender in a virtual machine much of its time.
+    congestionControl: existsSync(congestionControlFile)
+      ? readFileSync(congestionControlFile, 'utf8').trim()
+      : undefined,
     node: process.version,
   };
 }

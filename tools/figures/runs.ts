@@ -7,6 +7,16 @@ import { repositoryRoot } from '../source-files.ts';
 
 export type Target = 'ours' | 'peer' | 'sink';
 
+interface Machine {
+  readonly cpu: string;
+  readonly cores: number;
+  readonly memoryMb: number;
+  readonly system: string;
+  /** Of TCP; older lines lack it. */
+  readonly congestionControl?: string;
+  readonly node: string;
+}
+
 /** A line of results/*.jsonl, as far as it is shown or compared. */
 export interface Run {
   readonly at: string;
@@ -15,7 +25,7 @@ export interface Run {
   readonly workload: string;
   readonly commit: string;
   readonly dirty: boolean;
-  readonly machine: Readonly<Record<'cpu' | 'system' | 'node', string> & Record<'cores' | 'memoryMb', number>>;
+  readonly machine: Machine;
   readonly summary: Readonly<Partial<Record<Target, Readonly<Record<string, Spread>>>>>;
   readonly counters?: Readonly<Record<string, unknown>> | null;
   readonly rounds?: readonly { readonly target: Target; readonly figures: Readonly<Record<string, number>> }[];
@@ -68,7 +78,8 @@ export function firstContact({ warmth }: Run, figure: string): number | null {
 
 export function machineOf({ machine }: Run): string {
   const memoryGb = Math.round(machine.memoryMb / 1024);
-  return `${machine.cpu} × ${machine.cores}, ${memoryGb} GB, ${machine.system}, Node ${machine.node}`;
+  const tcp = machine.congestionControl === undefined ? '' : `, TCP ${machine.congestionControl}`;
+  return `${machine.cpu} × ${machine.cores}, ${memoryGb} GB, ${machine.system}${tcp}, Node ${machine.node}`;
 }
 
 /**

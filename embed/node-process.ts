@@ -26,7 +26,7 @@ const ofTestRunners = ['NODE_OPTIONS', 'NODE_V8_COVERAGE', 'NODE_TEST_CONTEXT'];
 /** V8 collects garbage twice during a start otherwise, which takes a tenth of it. */
 const roomForStart = '--min-semi-space-size=16';
 /** Node's own for files, names and such, and some for the log's files. */
-const poolThreads = '8';
+const poolThreads = '12';
 
 function environment(): NodeJS.ProcessEnv {
   const env: NodeJS.ProcessEnv = {

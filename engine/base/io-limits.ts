@@ -7,9 +7,10 @@ export const diskLimits = {
   /**
    * How many operations one Disk may have in libuv's pool. The whole process shares the pool: UV_THREADPOOL_SIZE counts
    * this many for each directory of each thread, so that a stalled directory leaves the others their threads. Syncs and
-   * removals leave one place free.
+   * removals leave one place free. A place is free again only in the thread's next turn, which is milliseconds away
+   * under full load: with fewer places, producers fill segments faster than these are flushed and deleted.
    */
-  operationsInFlight: 3,
+  operationsInFlight: 8,
   /**
    * How many operations of one Disk may wait for a place. This is above any reasonable backlog; one more is answered
    * with EOTHER.

@@ -312,6 +312,8 @@ export const logLimits = {
   segmentsAtOnce: 8,
   /** How many segments one flush covers; then retention and others that wait for the log have their turn. */
   segmentsPerFlush: 64,
+  /** The same in bytes, for a flush that nothing waits for. It covers one segment at least. */
+  bytesPerBackgroundFlush: 32 * mib,
   /** How many segments a log may begin while retention runs; beyond this, producers wait until it has ended. */
   segmentsPerRetention: 64,
   /** How many bytes before the log end are probably still in memory. */

@@ -58,8 +58,8 @@ export const upkeepLimits = {
   closesPerCheck: 1024,
   /** The same for partitions that were opened only to compare replicas, and have nothing to flush. */
   lightClosesPerCheck: 32_768,
-  /** Logs of one directory that are opened at a time to find their age. */
-  visitsAtOnce: 2,
+  /** Logs of one directory that retention works on at a time. Each may have to be opened, or wait for a flush. */
+  visitsAtOnce: 8,
   /** Names of deleted topics that are remembered until the checkpoint files are written without them. */
   removedTopics: 1000,
 } as const;

@@ -96,7 +96,7 @@ export class Flusher {
     }
     const end = wholeLog ? state.logEndOffset : Math.min(state.logEndOffset, active.baseOffset);
     const dirty = state.segments.filter((segment) => !segment.isFlushed && segment.baseOffset < end);
-    const rest = dirty.splice(logLimits.segmentsPerFlush);
+    const rest = dirty.splice(wholeLog ? logLimits.segmentsPerFlush : countInBackground(dirty));
     const target = rest[0]?.baseOffset ?? end;
     const sealed: Segment[] = [];
     const steps: ((next: Finished) => void)[] = [];
@@ -134,6 +134,20 @@ export class Flusher {
       done(error, rest.length > 0);
     });
   }
+}
+
+/**
+ * How many of these segments one background flush covers. Retention waits for it, and producers may be faster than the
+ * disk: after a long flush the log would be far above its limit, and the disk would have written what is deleted next.
+ */
+function countInBackground(dirty: readonly Segment[]): number {
+  const most = Math.min(dirty.length, logLimits.segmentsPerFlush);
+  let count = 0;
+  for (let bytes = 0; count < most; count++) {
+    bytes += dirty[count].sizeBytes;
+    if (count > 0 && bytes > logLimits.bytesPerBackgroundFlush) break;
+  }
+  return count;
 }
 
 /**

@@ -114,10 +114,8 @@ function check(outcome: number, operation: string, path: string): void {
 
 export const durableOperations = durableNames === null ? callByCall : atOnce(durableNames);
 
-/** `moved` is called when the name has changed, but is not durable yet. */
-export async function rename(from: string, to: string, moved: () => void): Promise<void> {
-  await fs.rename(from, to);
-  moved();
+/** Makes a rename durable. */
+export async function syncRename(from: string, to: string): Promise<void> {
   await durableOperations.syncDirectory(dirname(to));
   if (dirname(from) !== dirname(to)) await durableOperations.syncDirectory(dirname(from));
 }

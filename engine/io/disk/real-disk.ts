@@ -14,7 +14,7 @@ import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import type { DirectoryState } from './directory-state.ts';
-import { durableOperations as durable, rename, SyncFailure, writeFiles } from './durable-operations.ts';
+import { durableOperations as durable, SyncFailure, syncRename, writeFiles } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
@@ -322,18 +322,22 @@ export class RealDisk implements Disk, DescriptorOwner {
     const target = names.checked(to);
     this.#operations.pool(lane.name, null, 'rename', from, nothing, done, (finish) =>
       this.#gate.enterRename(() => {
-        const renamed = (error: DiskError | null) => {
-          this.#gate.leaveRename();
-          finish(error, nothing);
-        };
-        const move = () =>
-          rename(this.#absolute(source), this.#absolute(target), () => this.#files.moved(source, target));
-        (isPortable ? this.#closeIdle([source, target]).then(move) : move()).then(
-          () => renamed(null),
-          (error: unknown) => renamed(this.#nameError(error, 'rename', from)),
-        );
+        // The gate opens before the sync, which may take long: new segments of all logs would wait for it.
+        this.#move(source, target)
+          .finally(() => this.#gate.leaveRename())
+          .then(() => syncRename(this.#absolute(source), this.#absolute(target)))
+          .then(
+            () => finish(null, nothing),
+            (error: unknown) => finish(this.#nameError(error, 'rename', from), nothing),
+          );
       }),
     );
+  }
+
+  async #move(source: string, target: string): Promise<void> {
+    if (isPortable) await this.#closeIdle([source, target]);
+    await fs.promises.rename(this.#absolute(source), this.#absolute(target));
+    this.#files.moved(source, target);
   }
 
   /** Windows renames neither to a name that is open nor a directory with open files. They are opened again when used. */

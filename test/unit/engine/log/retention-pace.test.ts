@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { logLimits } from '../../../../engine/base/limits.ts';
 import { logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
@@ -46,4 +47,36 @@ test('retention by size keeps up with a producer that fills segments as fast as 
   const most = 10 + 2 * logLimits.segmentsPerRetention + logLimits.segmentsPerFlush;
   assert.ok(mostSegments <= most, `${mostSegments} segments, ${deleted} deleted`);
   assert.ok(deleted >= wanted - most, `${deleted} segments were deleted`);
+});
+
+test('retention waits for the flush of one large segment, and those that it deletes are never flushed', async () => {
+  const waiting: (() => void)[] = [];
+  const flushed: string[] = [];
+  let isSlow = false;
+  const disk = new SimulatedDisk({
+    defer: ({ kind, path }, run) => {
+      if (!isSlow || kind !== 'sync' || !path.endsWith('.log')) return run();
+      flushed.push(path.slice(-'0.log'.length));
+      waiting.push(run);
+    },
+  });
+  const segmentBytes = logLimits.bytesPerBackgroundFlush / 2;
+  const config = { segmentBytes, retentionMs: -1, retentionBytes: 2 * segmentBytes };
+  const log = await openTestLog(disk, logFixture(), { config });
+  isSlow = true;
+  for (let baseOffset = 0; baseOffset < 6; baseOffset++) {
+    const batch = testBatch({ baseOffset, partitionLeaderEpoch: 0, valueBytes: segmentBytes });
+    log.stage(batch, 0, batch.length);
+    assert.equal(await new Promise((done) => log.submit(done)), null);
+  }
+  log.setHighWatermark(log.logEndOffset);
+  const deleted = new Promise((done) => log.applyRetention(1_000_000, (error, count) => done(error ?? count)));
+  while (waiting.length > 0) {
+    waiting.shift()!();
+    await setImmediate();
+  }
+  assert.equal(await deleted, 4);
+  // The flush of segment 0 was under way, and the next one had its turn before retention.
+  assert.deepEqual(flushed, ['0.log', '1.log', '4.log']);
+  assert.equal(log.recoveryPoint, 5);
 });

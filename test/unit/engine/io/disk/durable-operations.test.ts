@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { callByCall, durableOperations, rename } from '../../../../../engine/io/disk/durable-operations.ts';
+import { callByCall, durableOperations } from '../../../../../engine/io/disk/durable-operations.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 test('the name of a directory is made durable, new or not: whoever made it may have been killed', async (t) => {
@@ -22,7 +22,7 @@ for (const [name, operations] of [
   ['call by call', callByCall],
   ['at once', durableOperations],
 ] as const) {
-  test(`${name}: directories and files are made, replaced, renamed and removed`, async (t) => {
+  test(`${name}: directories and files are made, replaced and removed`, async (t) => {
     const home = tempDirFor(t);
     const at = (...names: string[]): string => join(home, ...names);
     await operations.makeDirectory(at('a', 'b', 'c'));
@@ -35,17 +35,12 @@ for (const [name, operations] of [
     assert.equal(readFileSync(at('a', 'empty'), 'utf8'), '');
     await operations.syncDirectory(at('a'));
 
-    let moves = 0;
-    await rename(at('a', 'b'), at('moved'), () => moves++);
-    assert.equal(moves, 1);
-    assert.deepEqual(readdirSync(at('moved')), ['c', 'file']);
-
     mkdirSync(at('kept'));
-    symlinkSync(at('kept'), at('moved', 'c', 'link'));
+    symlinkSync(at('kept'), at('a', 'b', 'c', 'link'));
     writeFileSync(at('kept', 'file'), '');
-    await operations.removeDirectory(at('moved'));
-    await operations.removeDirectory(at('moved'));
-    assert.deepEqual(readdirSync(home), ['a', 'kept']);
+    await operations.removeDirectory(at('a', 'b'));
+    await operations.removeDirectory(at('a', 'b'));
+    assert.deepEqual(readdirSync(at('a')), ['empty']);
     assert.deepEqual(readdirSync(at('kept')), ['file'], 'what a link leads to stays');
   });
 
@@ -54,17 +49,11 @@ for (const [name, operations] of [
     const file = join(home, 'file');
     writeFileSync(file, '');
     const fails = (done: Promise<void>, code: string) => assert.rejects(done, { code });
-    let moves = 0;
     await fails(operations.makeDirectory(file), 'EEXIST');
     await fails(operations.makeDirectory(join(file, 'below')), 'ENOTDIR');
     await fails(operations.syncDirectory(join(home, 'absent')), 'ENOENT');
     await fails(operations.replaceFile(join(home, 'absent', 'file'), Buffer.from('x'), true), 'ENOENT');
     await fails(operations.replaceFile(home, Buffer.from('x'), true), 'EISDIR');
-    await fails(
-      rename(join(home, 'absent'), file, () => moves++),
-      'ENOENT',
-    );
     await fails(operations.removeDirectory(file), 'ENOTDIR');
-    assert.equal(moves, 0);
   });
 }

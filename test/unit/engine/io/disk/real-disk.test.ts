@@ -9,6 +9,7 @@ import { repeat } from '../../../../../engine/base/repeat.ts';
 import { systemClock } from '../../../../../engine/io/clock.ts';
 import { DescriptorCache } from '../../../../../engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '../../../../../engine/io/disk/directory-state.ts';
+import { durableOperations } from '../../../../../engine/io/disk/durable-operations.ts';
 import type { RealFile } from '../../../../../engine/io/disk/real-file.ts';
 import { SpeedPolicy } from '../../../../../engine/io/disk/speed-policy.ts';
 import { isCached } from '../../../../../native-bindings/descriptors.ts';
@@ -55,6 +56,29 @@ it('closes files before they or their directories are renamed, where a system ma
   assert.equal(file.fd < 0, isPortable);
   assert.equal(await calls.write(file, 10, bytes), 10);
   assert.equal(await calls.size('b-0/1.log'), 20);
+});
+
+it('opens files while a rename is being made durable, and ends the rename only then', async (t) => {
+  const root = tempDirFor(t);
+  const calls = new DiskCalls(realDisk(root));
+  await calls.makeDirectory('a-0');
+  await calls.write(calls.disk.file('a-0/1.log'), 0, new Uint8Array(10));
+  const [began, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const sync = t.mock.method(durableOperations, 'syncDirectory', (_path: string) => {
+    began.resolve();
+    return ended.promise;
+  });
+  let isRenamed = false;
+  const renamed = calls.rename('a-0/1.log', '1.log').then(() => {
+    isRenamed = true;
+  });
+  await began.promise;
+  assert.equal(await calls.write(calls.disk.file('a-0/2.log'), 0, new Uint8Array(10)), 10);
+  assert.ok(!isRenamed);
+  ended.resolve();
+  await renamed;
+  const synced = sync.mock.calls.map((call) => call.arguments[0]);
+  assert.deepEqual(synced, [root, `${root}/a-0`]);
 });
 
 describe('a directory that answers at memory speed', () => {
@@ -139,11 +163,12 @@ describe('a directory that answers at memory speed', () => {
 });
 
 describe('a directory that stalls', { skip: !isLinux }, () => {
-  it('holds two threads of the pool, and no other directory', async (t) => {
+  it('holds only its own threads of the pool, and no other directory', async (t) => {
     const stalledRoot = tempDirFor(t);
     const fifo = join(stalledRoot, 'fifo');
     execFileSync('mkfifo', [fifo]);
-    const stalled = new DiskCalls(realDisk(stalledRoot));
+    // The pool of this process has Node's four threads.
+    const stalled = new DiskCalls(realDisk(stalledRoot, { operationsInFlight: 3 }));
     const healthy = new DiskCalls(realDisk(tempDirFor(t)));
     let stalledDone = 0;
     // Opening a pipe that nobody writes to takes the kernel until somebody does: a stall as long as the test wants.
@@ -237,7 +262,7 @@ describe('failures', { skip: !isLinux }, () => {
   });
 
   it('more operations than may wait are refused, and none is lost', async (t) => {
-    const calls = new DiskCalls(realDisk(tempDirFor(t), { operationsQueued: 3 }));
+    const calls = new DiskCalls(realDisk(tempDirFor(t), { operationsInFlight: 3, operationsQueued: 3 }));
     const outcomes = await Promise.allSettled(Array.from({ length: 10 }, () => calls.size('absent')));
     const refused = outcomes.filter((outcome) => outcome.status === 'rejected');
     assert.equal(refused.length, 4);

@@ -10,13 +10,17 @@ import { answer, type Decision, type DecisionContext, decide } from '../decision
 type Response = Init<UnregisterControllerResponse>;
 
 /**
- * UnregisterController: removes the registration of a controller that is gone. A controller that is alive registers
- * again.
+ * UnregisterController: removes the registration of a controller that is gone. A standby controller that is alive
+ * registers again.
  */
 export function unregisterController(
-  { image }: DecisionContext,
+  { image, settings }: DecisionContext,
   { controllerId }: UnregisterControllerRequest,
 ): Decision<Response> {
+  if (controllerId === settings.nodeId) {
+    const errorMessage = 'Controller cannot unregister itself while it is active.';
+    return answer({ throttleTimeMs: 0, errorCode: errorCode.INVALID_REQUEST, errorMessage });
+  }
   if (!hasControllerUnregistration(image.featureLevel(metadataVersionFeature))) {
     const errorMessage = 'The current MetadataVersion is too old to support controller unregistration.';
     return answer({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });

@@ -6,7 +6,7 @@ import { registerController } from '../../../../engine/controller/apis/70-contro
 import { unregisterController } from '../../../../engine/controller/apis/94-unregister-controller.ts';
 import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
+import { DecisionFixture, settings } from '../../../support/worlds/controller-fixture.ts';
 
 type Update = readonly [feature: string, level: number, type: number];
 
@@ -168,5 +168,11 @@ describe('UnregisterController', () => {
     assert.equal(ask(), 0);
     assert.equal(fixture.image.committed.controllers.has(5), false);
     assert.equal(ask(), errorCode.CONTROLLER_ID_NOT_REGISTERED);
+  });
+
+  it('refuses the id of the active controller', () => {
+    const fixture = new DecisionFixture();
+    const { records, response } = fixture.run(unregisterController, 0, { controllerId: settings.nodeId });
+    assert.deepEqual([records, response.errorCode], [[], errorCode.INVALID_REQUEST]);
   });
 });

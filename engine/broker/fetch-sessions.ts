@@ -1,3 +1,4 @@
+import { partitionKey } from '../base/partition-key.ts';
 import type { Random } from '../base/random.ts';
 
 /** A partition that a fetch names, and what its session remembers about the last answer. */
@@ -52,22 +53,18 @@ export class FetchSession {
     this.lastUsedMs = nowMs;
   }
 
-  static key(topic: string, partition: number): string {
-    return `${topic}/${partition}`;
-  }
-
   get partitions(): ReadonlyMap<string, FetchPartition> {
     return this.byKey;
   }
 
   /** Adds a partition that the session does not have yet. */
   add(partition: FetchPartition): void {
-    this.byKey.set(FetchSession.key(partition.topic, partition.partition), partition);
+    this.byKey.set(partitionKey(partition.topic, partition.partition), partition);
     this.bytes += bytesOf(partition);
   }
 
   forget(topic: string, partition: number): void {
-    const key = FetchSession.key(topic, partition);
+    const key = partitionKey(topic, partition);
     const known = this.byKey.get(key);
     if (known === undefined) return;
     this.byKey.delete(key);
@@ -76,7 +73,7 @@ export class FetchSession {
 
   /** Partitions that got records move to the end, so that none starves the others. */
   moveToEnd(partition: FetchPartition): void {
-    const key = FetchSession.key(partition.topic, partition.partition);
+    const key = partitionKey(partition.topic, partition.partition);
     if (this.byKey.delete(key)) this.byKey.set(key, partition);
   }
 }

@@ -1,4 +1,5 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
+import { partitionKey } from '../base/partition-key.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { encodeFetchRequest, type FetchPartition } from '../protocol/generated/fetch-request.js';
 import type { Init } from '../protocol/types.ts';
@@ -101,7 +102,7 @@ export class FetcherSession {
   }
 
   entryOf(topicId: TopicId, partition: number): FollowedEntry | undefined {
-    return this.asked.get(keyOf(topicId, partition))?.entry;
+    return this.asked.get(partitionKey(topicId, partition))?.entry;
   }
 
   /** Whether the log is still at the offset that was asked for. */
@@ -132,10 +133,6 @@ export class FetcherSession {
       isUnknown || code === errorCode.INVALID_FETCH_SESSION_EPOCH || code === errorCode.FETCH_SESSION_TOPIC_ID_ERROR
     );
   }
-}
-
-export function keyOf(topicId: TopicId, partition: number): string {
-  return `${topicId}/${partition}`;
 }
 
 function topicOf<T>(topics: Map<TopicId, TopicPartitions<T>>, topicId: TopicId): T[] {

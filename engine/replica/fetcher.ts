@@ -1,6 +1,7 @@
 import type { NodeId, PartitionRow, TopicId } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
+import { partitionKey } from '../base/partition-key.ts';
 import { PartitionLines } from '../base/partition-lines.ts';
 import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -8,7 +9,7 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
-import { FetcherSession, fetchVersion, keyOf } from './fetcher-session.ts';
+import { FetcherSession, fetchVersion } from './fetcher-session.ts';
 import type { CopyOutcome, FollowedLog } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
 import { askForOffsets, type LeaderOffset } from './leader-offsets.ts';
@@ -79,7 +80,7 @@ export class FollowedEntry {
 
   constructor(followed: Followed) {
     this.followed = followed;
-    this.key = keyOf(followed.topicId, followed.partition);
+    this.key = partitionKey(followed.topicId, followed.partition);
   }
 }
 

@@ -1,5 +1,6 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
+import { partitionKey } from '../base/partition-key.ts';
 import { errorCode } from '../protocol/errors.ts';
 import {
   type AlterPartitionRequest,
@@ -97,7 +98,7 @@ export class IsrChanges {
       const results = response === null || response.errorCode !== 0 ? new Map() : resultsOf(response);
       let hasFailed = false;
       for (const { wish, change } of asked) {
-        const result: AlterPartitionResult | undefined = results.get(keyOf(change.topicId, change.partition));
+        const result: AlterPartitionResult | undefined = results.get(partitionKey(change.topicId, change.partition));
         if (result !== undefined && finalCodes.has(result.errorCode)) {
           wish.done(change, result);
         } else {
@@ -134,12 +135,8 @@ function resultsOf(response: AlterPartitionResponse): Map<string, AlterPartition
   const results = new Map<string, AlterPartitionResult>();
   for (const { topicId, partitions } of response.topics) {
     for (const { partitionIndex, errorCode: code, isr, leaderEpoch, partitionEpoch } of partitions) {
-      results.set(keyOf(topicId, partitionIndex), { errorCode: code, isr, leaderEpoch, partitionEpoch });
+      results.set(partitionKey(topicId, partitionIndex), { errorCode: code, isr, leaderEpoch, partitionEpoch });
     }
   }
   return results;
-}
-
-function keyOf(topicId: TopicId, partition: number): string {
-  return `${topicId}/${partition}`;
 }

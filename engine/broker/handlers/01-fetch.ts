@@ -1,4 +1,5 @@
 import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
+import { partitionKey } from '../../base/partition-key.ts';
 import type { Releases, Sendable } from '../../base/transport.ts';
 import { shardOf } from '../../metadata/columns/placement.ts';
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
@@ -12,7 +13,7 @@ import { splicedFromBytes, Writer } from '../../protocol/writer.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
 import { whyNotLed } from '../ask-owners.ts';
-import { FetchPartition, FetchSession, sessionEpoch } from '../fetch-sessions.ts';
+import { FetchPartition, type FetchSession, sessionEpoch } from '../fetch-sessions.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import { FetchTarget } from '../ports.ts';
 import type { Request } from '../request.ts';
@@ -252,7 +253,7 @@ function openContext(request: Request, services: BrokerServices): FetchContext |
 
 function updateSession(request: Request, session: FetchSession): void {
   for (const partition of requestedPartitions(request)) {
-    const key = FetchSession.key(partition.topic, partition.partition);
+    const key = partitionKey(partition.topic, partition.partition);
     const known = session.partitions.get(key);
     if (known === undefined) {
       session.add(partition);
@@ -287,7 +288,7 @@ function requestedPartitions(request: Request): FetchPartition[] {
       partition.lastFetchedEpoch = view.lastFetchedEpoch;
       partition.logStartOffset = view.logStartOffset;
       if (view.partitionCount === 1) return [partition];
-      const key = FetchSession.key(topic, view.partition);
+      const key = partitionKey(topic, view.partition);
       const before = seen.get(key);
       if (before !== undefined) {
         partitions[before] = partition;

@@ -1,3 +1,4 @@
+import { partitionKey } from '../../base/partition-key.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
 import type { PartitionData, ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
@@ -20,13 +21,7 @@ import {
   refusal,
   ShareAnswer,
 } from '../share/share-request.ts';
-import {
-  MemberSession,
-  type PartitionById,
-  partitionKey,
-  type SessionPartition,
-  shareEpoch,
-} from '../share/share-sessions.ts';
+import { MemberSession, type PartitionById, type SessionPartition, shareEpoch } from '../share/share-sessions.ts';
 import { throttle } from '../throttle.ts';
 
 /**

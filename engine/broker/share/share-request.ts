@@ -1,4 +1,5 @@
 import type { TopicId } from '../../base/brands.ts';
+import { partitionKey } from '../../base/partition-key.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { AcknowledgementBatch } from '../../protocol/generated/share-fetch-request.js';
 import {
@@ -14,7 +15,7 @@ import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { askShareOwners, itemOf, type Placed, sharePlace } from './share-owners.ts';
-import { type MemberSession, type PartitionById, partitionKey, shareEpoch } from './share-sessions.ts';
+import { type MemberSession, type PartitionById, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */
 const longestMemberId = 36;

@@ -1,4 +1,5 @@
 import type { TopicId } from '../../base/brands.ts';
+import { partitionKey } from '../../base/partition-key.ts';
 import type { Acquired } from '../../protocol/share-calls.ts';
 
 export const shareEpoch = { open: 0, close: -1 } as const;
@@ -22,10 +23,6 @@ export interface SessionPartition extends PartitionById {
 
 export interface Locked extends PartitionById {
   readonly acquired: readonly Acquired[];
-}
-
-export function partitionKey(topicId: TopicId, partition: number): string {
-  return topicId + partition;
 }
 
 /** What one member of a share group fetches from this broker (KIP-932). */

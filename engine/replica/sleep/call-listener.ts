@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
+import { partitionKey } from '../../base/partition-key.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { encodeOffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
@@ -61,7 +62,7 @@ export class CallListener {
   }
 
   isCalled(name: CalledPartition): boolean {
-    return this.wanted.has(keyOf(name));
+    return this.wanted.has(partitionKey(name.topicId, name.partition));
   }
 
   /** Finds out whether the broker calls, with a request that every broker understands. */
@@ -117,8 +118,8 @@ export class CallListener {
     }
     cursors[shard] = { edition, position };
     for (const call of calls) {
-      if (call.isWanted) wanted.set(keyOf(call), shard);
-      else wanted.delete(keyOf(call));
+      if (call.isWanted) wanted.set(partitionKey(call.topicId, call.partition), shard);
+      else wanted.delete(partitionKey(call.topicId, call.partition));
     }
     for (const call of calls) if (call.isWanted && this.isCalled(call)) this.options.called(call);
   }
@@ -156,8 +157,4 @@ export class CallListener {
 function answerIn(body: Uint8Array): CallAnswer | 'unserved' {
   const { unknownTaggedFields } = decodeOffsetForLeaderEpochResponse(new Reader(body), version);
   return readCallAnswer(unknownTaggedFields) ?? 'unserved';
-}
-
-function keyOf({ topicId, partition }: CalledPartition): string {
-  return `${topicId}/${partition}`;
 }

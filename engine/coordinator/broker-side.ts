@@ -96,6 +96,10 @@ export class BrokerSide {
     return this.publisher.publishedOffset;
   }
 
+  get lacksController(): boolean {
+    return this.registration.lacksController;
+  }
+
   /** The metadata log is open, but not started yet. */
   attach(): void {
     const { metadata, shards, failures } = this.options;
@@ -308,6 +312,7 @@ export class BrokerSide {
       logDirs: idsOf(directories),
       previousBrokerEpoch: previousBrokerEpoch(directories),
       heartbeatIntervalMs: config.values.number('broker.heartbeat.interval.ms'),
+      sessionTimeoutMs: config.values.number('broker.session.timeout.ms'),
       registrationTimeoutMs: config.values.number('initial.broker.registration.timeout.ms'),
       waitsForController: !config.originals.has('initial.broker.registration.timeout.ms'),
       ask,

@@ -37,6 +37,7 @@ export interface ObservedParts {
   readonly raft: RaftDriver;
   readonly image: MetadataImage;
   readonly publishedOffset: () => number;
+  readonly lacksController: () => boolean;
 }
 
 /** Writes the node's state to shared memory, and runs the thread that serves it as metrics. */
@@ -186,6 +187,7 @@ export class NodeObserver {
     cells.set('raftObservers', quorum?.observers.length ?? 0);
     cells.set('silentVoters', quorum === null ? 0 : silentVoters(quorum).length);
     cells.set('lacksVote', isController && missingVote(raft) !== null);
+    cells.set('lacksController', parts.lacksController());
     cells.set('minInsyncReplicas', this.topicDefault(image, 'min.insync.replicas'));
     cells.set('retentionBytes', this.topicDefault(image, 'log.retention.bytes'));
     this.lookAtShards();

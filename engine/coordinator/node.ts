@@ -182,7 +182,8 @@ export class Node {
     } else broker.attach();
     const { controller, raft, image } = metadata;
     const publishedOffset = (): number => broker?.publishedOffset ?? image.committed.offset;
-    observer.watch({ controller, raft, image, publishedOffset });
+    const lacksController = (): boolean => broker?.lacksController ?? false;
+    observer.watch({ controller, raft, image, publishedOffset, lacksController });
     const { isAlone } = metadata;
     // Without the other nodes there is no leader, and without a leader this node cannot start.
     if (!isAlone) await metadata.listen(observer.metrics);

@@ -181,6 +181,7 @@ millrace_open_partitions | gauge | shard | Partitions whose log is open.
 millrace_log_ins_total | counter | result | Log-ins with SASL, and renewals of sessions: accepted or refused.
 millrace_connections_refused_total | counter | | Connections closed at once because there were too many.
 millrace_controller_without_vote | gauge | | 1 on a controller that has no vote in the metadata quorum, for example since it lost its disk. The log and millrace status name the cure.
+millrace_broker_without_controller | gauge | | 1 on a broker whose heartbeats no active controller has answered for broker.session.timeout.ms.
 millrace_silent_voters | gauge | | Voters that have not asked the active controller for records in the last ten seconds.
 millrace_partitions_left_out | gauge | | Partitions with a log but without metrics of their own, because there are more than millrace.metrics.partitions.max.
 millrace_client_pushes_total | counter | result | Pushes of clients' metrics: accepted, partial (some metrics found no room) or unreadable.

@@ -30,6 +30,7 @@ export function collectNode(out: Exposition, source: MetricsSource, sums: Sums, 
   );
   out.single(`${controller}lastcommittedrecordoffset`, node.get('raftHighWatermark') - 1);
   out.single('millrace_controller_without_vote', node.get('lacksVote'));
+  out.single('millrace_broker_without_controller', node.get('lacksController'));
   collectRaft(out, source, sums);
 }
 

@@ -18,6 +18,7 @@ export interface Health {
 
 const noVote =
   'this controller has no vote in the metadata quorum: `millrace status` and the log name the commands that give it one';
+const noController = 'no active controller answers this broker: check that most controllers run and can be reached';
 
 /** Whether clients can be served. An offline log directory only stops its own partitions, not the node. */
 export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
@@ -46,7 +47,10 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
   return {
     status: reasons.length === 0 ? 'ok' : 'unavailable',
     reasons,
-    warnings: node.get('lacksVote') === 1 ? [noVote] : [],
+    warnings: [
+      ...(node.get('lacksVote') === 1 ? [noVote] : []),
+      ...(node.get('lacksController') === 1 ? [noController] : []),
+    ],
     nodeId: source.nodeId,
     clusterId: source.clusterId,
     version: source.version,

@@ -23,6 +23,8 @@ const nodeFields = [
   'silentVoters',
   /** A controller that only observes a quorum whose voters are dynamic. */
   'lacksVote',
+  /** A broker whose heartbeats no active controller answers. */
+  'lacksController',
   /** Since this process started. */
   'uncleanElections',
   /** The values for topics that have none of their own. */

@@ -5,10 +5,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { cleanShutdownFileName } from '../../engine/log/checkpoints.ts';
+import type { Health } from '../../engine/metrics/health.ts';
 import { isTopicMade } from '../support/clients/calls.ts';
 import { describeQuorum, leaderOf } from '../support/clients/quorum-calls.ts';
 import { ClusterNode, freePlaces, startAll, startQuorum } from '../support/nodes/cluster.ts';
+import { freePorts } from '../support/nodes/free-port.ts';
 import { runRefusedMillrace } from '../support/nodes/millrace.ts';
+import { getPage } from '../support/nodes/read-metrics.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -33,6 +36,32 @@ test('three controllers and two brokers apart from them: brokers observe, and su
   assert.notEqual(second.leaderId, first.leaderId);
   await killed.running.restart();
   for (const { running } of nodes.reverse()) await running.stop();
+});
+
+test('a broker whose only controller is gone stays healthy for clients, and warns until it is back', async (t) => {
+  const [[place], [brokerPlace], [port]] = [await freePlaces(1), await freePlaces(1, 11), await freePorts(1)];
+  const properties = {
+    'millrace.metrics.listener': `http://127.0.0.1:${port}`,
+    'broker.heartbeat.interval.ms': '200',
+    'broker.session.timeout.ms': '1000',
+  };
+  const controller = new ClusterNode(place!, [place!], { roles: 'controller' });
+  const broker = new ClusterNode(brokerPlace!, [place!], { roles: 'broker', properties });
+  await startAll(t, [controller, broker]);
+  const said = (words: string) => eventually(() => broker.running.lines.some((line) => line.includes(words)), words);
+  const hasWarnings = (count: number) =>
+    eventually(async () => {
+      const { status, text } = await getPage(port!, '/healthz');
+      const isInMetrics = (await getPage(port!, '/metrics')).text.includes(`_broker_without_controller ${count}`);
+      return status === 200 && (JSON.parse(text) as Health).warnings.length === count && isInMetrics;
+    }, `${count} warnings`);
+  await said('health on /healthz');
+  await controller.running.kill();
+  await said('no active controller answers this broker');
+  await hasWarnings(1);
+  await controller.running.restart();
+  await said('an active controller answers this broker again');
+  await hasWarnings(0);
 });
 
 test('a node of several voters that was not formatted is refused as Apache Kafka refuses it', async (t) => {

@@ -9,6 +9,7 @@ import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-he
 import type { BrokerRegistrationResponse } from '../../protocol/generated/broker-registration-response.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
 import { type SilentHost, silentHostsField } from '../../protocol/silent-hosts.ts';
+import { ControllerContact } from './controller-contact.ts';
 import { controllerRegistrationRequest } from './controller-registration.ts';
 import type { Ask } from './to-controller.ts';
 
@@ -27,6 +28,8 @@ export interface BrokerRegistrationOptions {
   readonly previousBrokerEpoch: Offset;
   /** broker.heartbeat.interval.ms */
   readonly heartbeatIntervalMs: number;
+  /** broker.session.timeout.ms */
+  readonly sessionTimeoutMs: number;
   /** initial.broker.registration.timeout.ms */
   readonly registrationTimeoutMs: number;
   /**
@@ -75,6 +78,7 @@ type Phase = 'idle' | 'registering' | 'running' | 'leaving' | 'gone';
 /** This node's life as a broker (KIP-631): it registers, sends heartbeats, and leaves in order. */
 export class BrokerRegistration {
   readonly #options: BrokerRegistrationOptions;
+  readonly #contact: ControllerContact;
   #phase: Phase = 'idle';
   #epoch: Offset = -1;
   #wasUnfenced = false;
@@ -104,6 +108,12 @@ export class BrokerRegistration {
 
   constructor(options: BrokerRegistrationOptions) {
     this.#options = options;
+    this.#contact = new ControllerContact(options.sessionTimeoutMs, options.logger);
+  }
+
+  /** No active controller has answered the heartbeats of a whole session. */
+  get lacksController(): boolean {
+    return this.#contact.isLost;
   }
 
   /** The epoch of the registration, -1 before there is one. It is written into the marker of a clean shutdown. */
@@ -314,9 +324,11 @@ export class BrokerRegistration {
       return;
     }
     if (response === null || code !== 0) {
+      this.#contact.failed(this.#options.clock.monotonicMs());
       this.#heartbeatIn(Math.min(registrationRetryMs, heartbeatIntervalMs));
       return;
     }
+    this.#contact.answered();
     if (this.#phase === 'leaving') {
       this.#limitSilence();
       if (response.shouldShutDown) this.#finish();

@@ -42,6 +42,7 @@ export class BrokerPart {
       logDirs: [directoryIdOf(nodeId)],
       previousBrokerEpoch,
       heartbeatIntervalMs: environment.heartbeatIntervalMs ?? 500,
+      sessionTimeoutMs: 3_000,
       silentHosts: environment.silentHosts,
       clock,
       logger,

@@ -15,6 +15,7 @@ interface Asked {
 
 class Fixture {
   readonly clock = new SteppedClock();
+  readonly logger = new MemoryLogger();
   readonly asked: Asked[] = [];
   readonly events: string[] = [];
   mayHeartbeat = true;
@@ -36,8 +37,9 @@ class Fixture {
       logDirs,
       previousBrokerEpoch: 7,
       heartbeatIntervalMs: 2000,
+      sessionTimeoutMs: 9000,
       clock: this.clock,
-      logger: new MemoryLogger(),
+      logger: this.logger,
       registrationTimeoutMs: 60_000,
       waitsForController,
       ask: (apiKey, request, answer) => {
@@ -154,6 +156,23 @@ describe('broker registration', () => {
     fixture.next(63).answer({ errorCode: 77 });
     fixture.next(62).answer({ errorCode: 0, brokerEpoch: 30n });
     assert.equal(fixture.next(63).request.brokerEpoch, 30n);
+  });
+
+  it('warns once when heartbeats fail for a whole session, and not during an election', () => {
+    const fixture = new Fixture().running();
+    const beat = (times: number, response: object | null) => {
+      for (let time = 0; time < times; time++) {
+        fixture.clock.advance(2000);
+        fixture.next(63).answer(response);
+      }
+      return [fixture.registration.lacksController, ...fixture.logger.lines.splice(0).map(({ level }) => level)];
+    };
+    const accepted = { errorCode: 0, isFenced: false };
+    assert.deepEqual(beat(4, null), [false]);
+    assert.deepEqual(beat(1, accepted), [false]);
+    assert.deepEqual(beat(4, { errorCode: 41 }), [false]);
+    assert.deepEqual(beat(20, null), [true, 'warn']);
+    assert.deepEqual(beat(2, accepted), [false, 'info']);
   });
 
   it('leaves when the controller lets it, or when time is up', () => {

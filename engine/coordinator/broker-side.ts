@@ -211,6 +211,8 @@ export class BrokerSide {
     await this.checkpoints?.stop();
     const closedWell = this.options.directories.filter(({ disk }, index) => disk.isOnline() && !failed.has(index));
     await Promise.all(closedWell.map((directory) => markCleanShutdown(directory, this.registration.epoch)));
+    // As in Apache Kafka, the marker of the clean shutdown alone then says that the data is complete.
+    for (const directory of closedWell) forgetRunning(directory, this.options.node.logger);
   }
 
   async close(): Promise<void> {

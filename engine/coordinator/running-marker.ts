@@ -48,7 +48,7 @@ export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promi
   }
 }
 
-/** A write failed, so the system may have lost others as well. The directory's Disk takes no more orders. */
+/** The process stops, or a write failed: the system may have lost others as well, and the Disk takes no more orders. */
 export function forgetRunning({ path }: NodeDirectory, logger: Logger): void {
   try {
     rmSync(join(path, runningMarkerName), { force: true });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { cleanShutdownFileName, parseOffsetCheckpoint } from '../../engine/log/checkpoints.ts';
 import { LoadProducer } from '../support/clients/load-producer.ts';
@@ -41,6 +42,7 @@ test('SIGTERM under load: nothing acknowledged is missing, and the checkpoints t
     const { code } = await node.ended;
     assert.equal(code, 0, node.output());
     assert.ok(existsSync(join(node.directory, cleanShutdownFileName)));
+    assert.ok(!existsSync(join(node.directory, runningMarkerName)));
     const recoveryPoints = checkpoint(node.directory, 'recovery-point-offset-checkpoint');
     const highWatermarks = checkpoint(node.directory, 'replication-offset-checkpoint');
     await node.restart();

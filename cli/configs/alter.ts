@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { addressQuotaNames, quotaNames } from '../../client/quotas.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
-import { readPropertiesFile } from '../kit/properties-file.ts';
+import { readPropertiesAsWritten } from '../kit/properties-file.ts';
 import { changeCredentials, mechanismNames } from './credentials.ts';
 import { type Changes, type Entity, parseConfigs, type Task } from './options.ts';
 import { alterQuotas } from './quotas.ts';
@@ -11,7 +11,7 @@ import { alterResource, isResource } from './resources.ts';
 export function readChanges(given: ParsedOptions): Changes {
   const file = given.value('add-config-file');
   const text = given.value('add-config');
-  const set = file !== undefined ? readPropertiesFile(file) : text !== undefined ? parseConfigs(text) : new Map();
+  const set = file !== undefined ? readPropertiesAsWritten(file) : text !== undefined ? parseConfigs(text) : new Map();
   const remove = given.values('delete-config').flatMap((keys) => keys.split(',').map((key) => key.trim()));
   return { set, remove };
 }

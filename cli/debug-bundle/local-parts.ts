@@ -3,7 +3,7 @@ import { closeSync, fstatSync, opendirSync, openSync, readSync, statSync } from 
 import * as os from 'node:os';
 import { join } from 'node:path';
 import manifest from '#package.json' with { type: 'json' };
-import { readPropertiesFile } from '../kit/properties-file.ts';
+import { readPropertiesAsWritten } from '../kit/properties-file.ts';
 import type { Bundle } from './bundle.ts';
 
 const logTailBytes = 8 * 1024 * 1024;
@@ -28,7 +28,7 @@ export function machineFacts(): object {
 /** The properties of a node of this machine, and the names, sizes and times of its files. */
 export async function addNodeFiles(bundle: Bundle, folder: string, file: string): Promise<void> {
   const properties = await bundle.add(`${folder}/properties.json`, () =>
-    bundle.secrets.withoutSecrets(readPropertiesFile(file)),
+    bundle.secrets.withoutSecrets(readPropertiesAsWritten(file)),
   );
   const named = [properties?.['log.dirs'] ?? properties?.['log.dir'] ?? '', properties?.['metadata.log.dir'] ?? ''];
   const directories = new Set(named.flatMap((list) => list.split(',').map((path) => path.trim())));

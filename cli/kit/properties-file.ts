@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { type BrokerConfig, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
@@ -6,18 +7,27 @@ import { CommandError, SettingsError } from './command-error.ts';
 
 /** Reads the configuration in a properties file, with the overrides of the command line. Throws CommandError. */
 export function readBrokerConfig(path: string, overrides: readonly (readonly [string, string])[] = []): BrokerConfig {
-  const properties = readPropertiesFile(path);
+  const properties = readPropertiesAsWritten(path);
   for (const [key, value] of overrides) properties.set(key, value);
   try {
-    return parseBrokerConfig(properties);
+    return parseBrokerConfig(withProvidedValues(properties));
   } catch (error) {
     if (error instanceof ConfigError) throw new CommandError(error.message);
     throw error;
   }
 }
 
-/** Throws SettingsError. */
+/** Reads settings, with the values of their config providers. Throws SettingsError. */
 export function readPropertiesFile(path: string): Map<string, string> {
+  try {
+    return withProvidedValues(readPropertiesAsWritten(path));
+  } catch (error) {
+    throw error instanceof ConfigError ? new SettingsError(`${path}: ${error.message}`) : error;
+  }
+}
+
+/** For what is passed on or shown, and so must not have the secrets of providers. Throws SettingsError. */
+export function readPropertiesAsWritten(path: string): Map<string, string> {
   try {
     return parseProperties(decodeProperties(readFileSync(path)));
   } catch (error) {
@@ -29,7 +39,7 @@ export function readPropertiesFile(path: string): Map<string, string> {
 /** The file may be gone while its node runs. Then only the node's command line describes it. */
 export function readPropertiesIfThere(path: string): Map<string, string> {
   try {
-    return readPropertiesFile(path);
+    return readPropertiesAsWritten(path);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     return new Map();

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
+import { withProvidedValues } from '../io/config-providers.ts';
 import { threadPoolSize } from '../io/open-files.ts';
 import { type BrokerConfig, parseBrokerConfig, shardCount } from '../metadata/config/broker-config.ts';
 import { builtInNode } from '../metadata/config/built-in-node.ts';
@@ -63,8 +64,8 @@ export function sizeThreadPool(config: BrokerConfig): void {
 }
 
 function propertiesOf({ file, overrides, port }: CommandLine): Map<string, string> {
-  if (file === undefined) return builtInNode(overrides, port);
-  const given = new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]);
+  if (file === undefined) return builtInNode(withProvidedValues(overrides), port);
+  const given = withProvidedValues(new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]));
   const ofJava = keysOfJavaOptions(process.env.KAFKA_OPTS ?? '', {
     readFile: (path) => readFile(path).toString(),
     listeners: saslListeners(given.get('listener.security.protocol.map')),

@@ -13,7 +13,7 @@ import {
   parseEndpoints,
 } from './listeners.ts';
 import { splitPairs } from './pairs.ts';
-import { refuseProviders } from './providers.ts';
+import { refuseVariables } from './providers.ts';
 import { listenerOverride } from './synonyms.ts';
 import { ConfigError } from './types.ts';
 import { type ConfigValues, parseValues } from './values.ts';
@@ -61,7 +61,7 @@ export interface BrokerConfig {
 
 /** Parses and checks. Throws ConfigError with one sentence that names the key. */
 export function parseBrokerConfig(properties: ReadonlyMap<string, string>): BrokerConfig {
-  refuseProviders(properties);
+  refuseVariables(properties);
   refuseZooKeeperMode(properties);
   const originals = withNodeIdSynonym(properties);
   const values = parseValues(nodeKeys, originals);

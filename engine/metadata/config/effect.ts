@@ -37,7 +37,7 @@ export const unnamedKeys: ReadonlySet<string> = new Set([
 export const keysOfStart: ReadonlySet<string> = new Set(['listener.security.protocol.map', 'listeners']);
 
 /**
- * Keys whose change is accepted and described while a broker runs, as in Apache Kafka, but takes effect only at the
- * next start.
+ * Keys whose change is accepted and described while a broker runs, as in Apache Kafka, but that are only read at
+ * start.
  */
-export const keysWithoutLiveEffect: ReadonlySet<string> = new Set(['num.io.threads']);
+export const keysWithoutLiveEffect: ReadonlySet<string> = new Set(['config.providers', 'num.io.threads']);

@@ -1,18 +1,41 @@
+/** Variables of config providers in values: `${provider:path:key}`, or `${provider:key}` (KIP-421). */
 import { ConfigError, parseType } from './types.ts';
 
+export interface Variable {
+  readonly provider: string;
+  /** Empty if there is none. */
+  readonly path: string;
+  readonly key: string;
+}
+
 /**
- * Refuses what `config.providers` would fill in: a directory would be called `${env:DATA}`. As in Apache Kafka a text
- * like that is only text where no provider of the name is configured. Throws ConfigError.
+ * Replaces the variables of the configured providers in all values. As in Apache Kafka, others are only text.
+ * `lookUp` also gets the name of the value.
  */
-export function refuseProviders(texts: ReadonlyMap<string, string>): void {
+export function replaceVariables(
+  texts: ReadonlyMap<string, string>,
+  lookUp: (variable: Variable, name: string) => string,
+): Map<string, string> {
   const providers = parseType('config.providers', texts.get('config.providers') ?? '', 'LIST') as readonly string[];
-  if (providers.length === 0) return;
-  for (const [key, text] of texts) {
-    for (const [, provider] of text.matchAll(/\$\{([^}:]*):[^}]*\}/g)) {
-      if (!providers.includes(provider)) continue;
-      throw new ConfigError(
-        `${key} needs ${provider} of config.providers, and providers are not supported in this release: write the value itself, or give it with --override.`,
-      );
-    }
-  }
+  const replace = (name: string, piece: string): string => {
+    const at = piece.indexOf('${');
+    const [provider, ...rest] = piece.slice(at + 2, -1).split(':');
+    if (at < 0 || !piece.endsWith('}') || rest.length === 0 || !providers.includes(provider)) return piece;
+    const path = rest.length > 1 ? rest.shift()! : '';
+    return piece.slice(0, at) + lookUp({ provider, path, key: rest.join(':') }, name);
+  };
+  // A variable ends at the first closing brace.
+  const filled = (name: string, text: string) => text.split(/(?<=\})/).map((piece) => replace(name, piece));
+  return new Map(Array.from(texts, ([name, text]) => [name, filled(name, text).join('')]));
+}
+
+/**
+ * Refuses variables that were not filled in when the file was read. Filling them in later would let a client that may
+ * change configurations read this machine's files. Throws ConfigError.
+ */
+export function refuseVariables(texts: ReadonlyMap<string, string>): void {
+  if (!texts.has('config.providers')) return;
+  replaceVariables(texts, ({ provider }, name) => {
+    throw new ConfigError(`${name} needs ${provider} of config.providers, which fills in only a node's own file.`);
+  });
 }

@@ -93,7 +93,7 @@ test('a misspelt key is named with the key that it is close to', () => {
   assert.doesNotMatch(warningsOf('my.own.key=1'), /did you mean/);
 });
 
-test('what a provider is to fill in is refused, and taken as it stands where there is no such provider', () => {
+test('a variable that was not filled in is refused, and taken as it stands where there is no such provider', () => {
   const providers = 'config.providers=env,file ; config.providers.env.class=org.example.Env';
   assert.match(outcome(`${providers} ; log.dirs=/a,\${env:DATA}`), /^log\.dirs needs env /);
   assert.match(outcome(`${providers} ; node.id=\${file:/etc/node:id}`), /^node\.id needs file /);

@@ -1,0 +1,59 @@
+/** Config providers beside Apache Kafka's, with random values. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { withProvidedValues } from '#engine/io/config-providers.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { propertiesText, providersIn } from '../support/worlds/config-providers.ts';
+
+process.env.MILL_ID = '$1 seven';
+
+function randomTexts(home: string, count: number): string[] {
+  const random = new SeededRandom(421);
+  const pick = (choices: readonly string[]): string => choices[random.below(choices.length)];
+  const paths = ['open', 'open/a.properties', 'open/link', 'open/inner/..', 'open-not', 'open-not/a.properties'];
+  const variable = (): string => {
+    const path = pick(['', ':', `${home}/open:`, `${home}/open/a.properties:`, `${home}/${pick(paths)}:`]);
+    const key = pick(['MILL_ID', 'PATH', 'word', 'with:colon', 'empty', 'line', 'link', 'inner', '']);
+    return `\${${pick(['env', 'file', 'dir', 'vault', ''])}:${path}${key}}`;
+  };
+  const piece = (): string => (random.below(3) === 0 ? variable() : pick(['${', '}', ':', '$', 'x', 'env', '']));
+  return Array.from({ length: count }, () => Array.from({ length: 1 + random.below(4) }, piece).join(''));
+}
+
+test('values are filled in as by Apache Kafka, and refused only where it refuses or leaves a variable', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const home = tempDirFor(t);
+  const settings = providersIn(home);
+  const texts = randomTexts(home, 5000);
+  const [file, asked] = [join(home, 'server.properties'), join(home, 'texts')];
+  writeFileSync(file, propertiesText(settings));
+  writeFileSync(asked, `${texts.join('\n')}\n`);
+  const source = join(import.meta.dirname, '../support/apache/java/ProvidedValues.java');
+  const { code, stdout, stderr } = await runTool(source, [file, asked]);
+  assert.equal(code, 0, stderr);
+  const answers = stdout.split('\n').filter((line) => /^(=|refused$)/.test(line));
+  assert.equal(answers.length, texts.length);
+  let filled = 0;
+  for (const [at, text] of texts.entries()) {
+    const theirs = answers[at] === 'refused' ? null : decodeURIComponent(answers[at].slice(1));
+    const ours = filledIn(settings, text);
+    if (ours === null) assert.ok(theirs === null || /\$\{(env|file|dir):/.test(theirs), `${text} is ${theirs}`);
+    else assert.equal(ours, theirs, text);
+    if (ours !== null && ours !== text) filled += 1;
+  }
+  assert.ok(filled > 50, `${filled} texts had values`);
+});
+
+function filledIn(settings: ReadonlyMap<string, string>, text: string): string | null {
+  try {
+    return withProvidedValues(new Map([...settings, ['value', text]])).get('value')!;
+  } catch (error) {
+    if (error instanceof ConfigError) return null;
+    throw error;
+  }
+}

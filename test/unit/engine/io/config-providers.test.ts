@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { readSettings } from '#engine/coordinator/settings.ts';
+import { withProvidedValues } from '#engine/io/config-providers.ts';
+import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
+import { readBrokerConfig, readPropertiesAsWritten, readPropertiesFile } from '../../../../cli/kit/properties-file.ts';
+import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
+import { propertiesText, providersIn } from '../../../support/worlds/config-providers.ts';
+
+process.env.MILL_ZONE = `north $& \${env:MILL_ID}`;
+process.env.MILL_ID = '7';
+
+function setUp(t: TestContext) {
+  const home = tempDirFor(t);
+  const settings = providersIn(home);
+  const fill = (text: string) => withProvidedValues(new Map([...settings, ['value', text]])).get('value');
+  return { home, settings, fill };
+}
+
+test('values come from the environment, a file and a directory, and are not filled in again', (t) => {
+  const { home, fill } = setUp(t);
+  assert.equal(fill(`a \${env:MILL_ZONE}, \${env::MILL_ID}}`), `a north $& \${env:MILL_ID}, 7}`);
+  assert.equal(fill(`\${file:${home}/open/a.properties:word}`), 'für dich');
+  assert.equal(fill(`\${file:${home}/open/a.properties:with:colon}`), '2');
+  assert.equal(fill(`\${dir:${home}/open:line}`), 'with its end\n');
+  for (const text of [`\${vault:a}`, `\${env}`, `\${env:MILL_ID`, '']) assert.equal(fill(text), text);
+});
+
+test('a variable without a value is refused, with the key and the reason', (t) => {
+  const { home, settings, fill } = setUp(t);
+  const refusals: readonly (readonly [string, RegExp])[] = [
+    ['env:MILL_NONE', /^value gets no value from the provider env: the environment has no MILL_NONE$/],
+    ['env:PATH', /PATH does not match allowlist\.pattern/],
+    ['env:a:MILL_ID', /has no path/],
+    ['file:word', /needs a path and a key/],
+    [`file:${home}/open/a.properties:other`, /has no key other/],
+    [`file:${home}/open/none:word`, /ENOENT/],
+    [`file:${home}/open/inner:word`, /is not a file/],
+    [`file:${home}/open-not/a.properties:word`, /is not in allowed\.paths/],
+    [`file:${home}/open/../open-not/a.properties:word`, /is not in allowed\.paths/],
+    [`file:${home}/open/link:word`, /is not in allowed\.paths/],
+    [`dir:${home}/open:../open-not/a.properties`, /has no file/],
+  ];
+  for (const [variable, message] of refusals) {
+    assert.throws(() => fill(`\${${variable}}`), { name: 'ConfigError', message }, variable);
+  }
+  settings.set('config.providers.env.class', 'org.example.Vault');
+  assert.throws(() => fill(`\${env:MILL_ID}`), /config\.providers\.env\.class must be one of .*EnvVarConfigProvider/);
+  assert.equal(fill('plain'), 'plain', 'a provider that nothing needs does no harm');
+});
+
+test('large files are refused, and so are many variables that are large together', (t) => {
+  const { home, fill } = setUp(t);
+  writeFileSync(join(home, 'open/large'), 'x'.repeat(5 << 20));
+  writeFileSync(join(home, 'open/medium'), 'x'.repeat(1 << 20));
+  assert.throws(() => fill(`\${dir:${home}/open:large}`), /has more than 4194304 bytes/);
+  assert.throws(() => fill(`\${dir:${home}/open:medium}`.repeat(1000)), /too long/);
+  const unclosed = `\${env:`.repeat(200_000);
+  assert.equal(fill(unclosed), unclosed);
+});
+
+test('a node and the commands read the same values, also for overrides', (t) => {
+  const { home, settings } = setUp(t);
+  const file = join(home, 'server.properties');
+  const rack = `\${file:${home}/open/a.properties:word}`;
+  writeFileSync(file, propertiesText(new Map([...builtInProperties(), ...settings, ['broker.rack', rack]])));
+  const override = ['num.partitions', `\${env:MILL_ID}`] as const;
+  const { config } = readSettings([file, '--override', override.join('=')]);
+  for (const { values } of [config, readBrokerConfig(file, [override])]) {
+    assert.deepEqual([values.text('broker.rack'), values.number('num.partitions')], ['für dich', 7]);
+  }
+  assert.deepEqual([config.unknownKeys, config.inertKeys], [[], []]);
+  assert.equal(readPropertiesFile(file).get('broker.rack'), 'für dich');
+  assert.equal(readPropertiesAsWritten(file).get('broker.rack'), rack);
+});

@@ -50,7 +50,11 @@ export function makeAuthority(name: string): Credentials {
  */
 export function makeCertificate(authority: Credentials, subject: string, hosts: readonly string[] = []): Credentials {
   const { certificate, key } = authority;
-  const issuer = subjectElement(new X509Certificate(certificate).raw).whole;
+  const { raw, publicKey } = new X509Certificate(certificate);
+  const issuer = subjectElement(raw).whole;
+  // This id tells two authorities of the same name apart. One that was made elsewhere may have another id.
+  const signerId = keyIdOf(publicKey);
+  const ofSigner = raw.includes(signerId) ? [extension('2.5.29.35', false, sequence(der(0x80, signerId)))] : [];
   const signer = createPrivateKey(key);
   const keys = newKeys();
   const names = hosts.map((host) => {
@@ -61,6 +65,7 @@ export function makeCertificate(authority: Credentials, subject: string, hosts: 
     extension('2.5.29.15', true, der(bitString, Buffer.from([7, 0x80]))),
     extension('2.5.29.37', false, serverAndClient),
     extension('2.5.29.14', false, der(tags.octets, id)),
+    ...ofSigner,
     ...(names.length === 0 ? [] : [extension('2.5.29.17', false, sequence(...names))]),
   ]);
 }
@@ -89,7 +94,6 @@ function issue(
 ): Credentials {
   const now = Date.now();
   const publicKey = keys.publicKey.export({ type: 'spki', format: 'der' });
-  const keyId = createHash('sha1').update(publicKey).digest();
   const content = sequence(
     der(0xa0, integer(Buffer.from([2]))),
     integer(randomBytes(16).fill(1, 0, 1)),
@@ -98,7 +102,7 @@ function issue(
     sequence(time(now - earlierMs), time(now + count * dayMs)),
     commonName(subject),
     publicKey,
-    der(0xa3, sequence(...extensionsOf(keyId))),
+    der(0xa3, sequence(...extensionsOf(keyIdOf(keys.publicKey)))),
   );
   const signature = sign('sha256', content, signer);
   const certificate = sequence(content, ecdsaWithSha256, der(bitString, Buffer.from([0]), signature));
@@ -106,6 +110,12 @@ function issue(
     key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: pemText('CERTIFICATE', Buffer.from(certificate).toString('base64')),
   };
+}
+
+function keyIdOf(publicKey: KeyObject): Buffer {
+  return createHash('sha1')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest();
 }
 
 function commonName(name: string): Uint8Array {

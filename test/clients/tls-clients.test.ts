@@ -188,6 +188,8 @@ describe('a node whose listeners use TLS', () => {
     const configure = (path: string) => millrace('config', 'broker', '1', ...setting(path), ...file);
     await assert.rejects(configure(certificates.keyStore('other', hosts)), /ssl\.allow\.dn\.changes/);
     await assert.rejects(configure(join(directory, 'missing.pem')), /listener OPEN cannot be used: cannot read/);
+    const foreign = `listener.name.closed.ssl.keystore.location=${new TrialCertificates().keyStore('node', hosts)}`;
+    await assert.rejects(millrace('config', 'broker', '1', '--set', foreign, ...file), /could not connect/);
     const renewed = join(makeTempDir(), 'renewed.pem');
     copyFileSync(certificates.keyStore('node', hosts), renewed);
     await configure(renewed);

@@ -6,6 +6,7 @@ import { textsOf, tlsSettings } from '../../security/tls-settings.ts';
 import { loadMaterial } from './load-material.ts';
 import { checkSameNames } from './same-names.ts';
 import { KeyStoreError } from './store-error.ts';
+import { checkMutualTrust } from './trial-handshake.ts';
 
 /** `before`: what the listener uses now, if it runs already. Throws ConfigError or KeyStoreError. */
 export async function listenerMaterial(
@@ -37,7 +38,8 @@ export async function storesProblem(
     const prefix = `listener.name.${listener.toLowerCase()}.ssl.`;
     if (!keys.some((key) => key.startsWith(prefix))) continue;
     try {
-      await listenerMaterial(wanted, listener, material);
+      const renewed = await listenerMaterial(wanted, listener, material);
+      if (listener === wanted.fixed.interBrokerListenerName) await checkMutualTrust(material, renewed);
     } catch (error) {
       return `The new certificates of listener ${listener} cannot be used: ${(error as Error).message}`;
     }

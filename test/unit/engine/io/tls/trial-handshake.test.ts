@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkMutualTrust } from '#engine/io/tls/trial-handshake.ts';
+import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
+
+const [old, next] = [new TrialCertificates(), new TrialCertificates()];
+const both = [old.authority.certificate, next.authority.certificate];
+
+for (const clientCertificates of ['none', 'required'] as const) {
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    const of = (authority: TrialCertificates, trusted = [authority.authority.certificate]) =>
+      authority.material('node', ['localhost'], { clientCertificates, maxVersion, trusted });
+    const terms = `${maxVersion}, certificates of clients ${clientCertificates}`;
+
+    test(`an authority is replaced in three steps (${terms})`, async () => {
+      const steps = [of(old), of(old), of(old, both), of(next, both), of(next)];
+      for (let at = 1; at < steps.length; at++) await assert.doesNotReject(checkMutualTrust(steps[at - 1], steps[at]));
+    });
+
+    test(`stores that leave out a step are refused (${terms})`, async () => {
+      const refusal = { name: 'KeyStoreError', message: /could not connect \([A-Z_]+\): first add the new authority/ };
+      await assert.rejects(checkMutualTrust(of(old), of(next, both)), refusal);
+      await assert.rejects(checkMutualTrust(of(old, both), of(next)), refusal);
+      await assert.rejects(checkMutualTrust(of(old), of(old, [both[1]])), refusal);
+    });
+
+    test(`a broker that does not trust its own certificate is not judged (${terms})`, () =>
+      assert.doesNotReject(checkMutualTrust(of(old, [both[1]]), of(next, [both[0]]))));
+  }
+}

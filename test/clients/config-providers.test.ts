@@ -6,9 +6,10 @@ import { test } from 'node:test';
 import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
+import { propertiesText } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
-import { propertiesText, providersIn } from '../support/worlds/config-providers.ts';
+import { providersIn } from '../support/worlds/config-providers.ts';
 
 process.env.MILL_ID = '$1 seven';
 
@@ -31,7 +32,7 @@ test('values are filled in as by Apache Kafka, and refused only where it refuses
   const settings = providersIn(home);
   const texts = randomTexts(home, 5000);
   const [file, asked] = [join(home, 'server.properties'), join(home, 'texts')];
-  writeFileSync(file, propertiesText(settings));
+  writeFileSync(file, propertiesText(Object.fromEntries(settings)));
   writeFileSync(asked, `${texts.join('\n')}\n`);
   const source = join(import.meta.dirname, '../support/apache/java/ProvidedValues.java');
   const { code, stdout, stderr } = await runTool(source, [file, asked]);

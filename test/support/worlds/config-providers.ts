@@ -23,7 +23,3 @@ export function providersIn(home: string): Map<string, string> {
     ['config.providers.dir.param.allowed.paths', join(home, 'open')],
   ]);
 }
-
-export function propertiesText(settings: ReadonlyMap<string, string>): string {
-  return Array.from(settings, ([key, value]) => `${key}=${value}\n`).join('');
-}

@@ -6,8 +6,9 @@ import { readSettings } from '#engine/coordinator/settings.ts';
 import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import { readBrokerConfig, readPropertiesAsWritten, readPropertiesFile } from '../../../../cli/kit/properties-file.ts';
+import { propertiesText } from '../../../support/nodes/millrace.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
-import { propertiesText, providersIn } from '../../../support/worlds/config-providers.ts';
+import { providersIn } from '../../../support/worlds/config-providers.ts';
 
 process.env.MILL_ZONE = `north $& \${env:MILL_ID}`;
 process.env.MILL_ID = '7';
@@ -65,7 +66,7 @@ test('a node and the commands read the same values, also for overrides', (t) => 
   const { home, settings } = setUp(t);
   const file = join(home, 'server.properties');
   const rack = `\${file:${home}/open/a.properties:word}`;
-  writeFileSync(file, propertiesText(new Map([...builtInProperties(), ...settings, ['broker.rack', rack]])));
+  writeFileSync(file, propertiesText(Object.fromEntries([...builtInProperties(), ...settings, ['broker.rack', rack]])));
   const override = ['num.partitions', `\${env:MILL_ID}`] as const;
   const { config } = readSettings([file, '--override', override.join('=')]);
   for (const { values } of [config, readBrokerConfig(file, [override])]) {

@@ -9,8 +9,11 @@ import { ConfigError } from '../metadata/config/types.ts';
 /** Reads a value of `config.providers.NAME.param.*`. */
 type Parameters = (name: string) => string | undefined;
 
-/** Throws an error that says why there is no value. */
-type Provider = (path: string, key: string, parameter: Parameters) => string;
+/** The values at one path. Throws an error that says why there is no value. */
+type Source = (key: string) => string;
+
+/** Throws an error that says why the path cannot be used. */
+type Provider = (path: string, parameter: Parameters) => Source;
 
 const providers: ReadonlyMap<string, Provider> = new Map([
   ['org.apache.kafka.common.config.provider.EnvVarConfigProvider', fromEnvironment],
@@ -24,13 +27,13 @@ const providers: ReadonlyMap<string, Provider> = new Map([
  */
 export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<string, string> {
   if (!texts.has('config.providers')) return new Map(texts);
+  const sources = new Map<string, Source>();
   let characters = 0;
   return replaceVariables(texts, ({ provider: alias, path, key }, name) => {
-    const prefix = `config.providers.${alias}`;
     try {
-      const provider = providers.get(texts.get(`${prefix}.class`)?.trim() ?? '');
-      if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...providers.keys()].join(', ')}`);
-      const value = provider(path, key, (parameter) => texts.get(`${prefix}.param.${parameter}`));
+      const source = sources.get(`${alias}:${path}`) ?? sourceOf(texts, `config.providers.${alias}`, path);
+      sources.set(`${alias}:${path}`, source);
+      const value = source(key);
       characters += value.length;
       if (characters > propertiesLimits.characters) throw new Error('the values of all variables are too long');
       return value;
@@ -40,26 +43,39 @@ export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<stri
   });
 }
 
-function fromEnvironment(path: string, key: string, parameter: Parameters): string {
+function sourceOf(texts: ReadonlyMap<string, string>, prefix: string, path: string): Source {
+  const provider = providers.get(texts.get(`${prefix}.class`)?.trim() ?? '');
+  if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...providers.keys()].join(', ')}`);
+  return provider(path, (parameter) => texts.get(`${prefix}.param.${parameter}`));
+}
+
+function fromEnvironment(path: string, parameter: Parameters): Source {
   if (path !== '') throw new Error(`a variable of the environment has no path, but this one has ${path}`);
-  const pattern = parameter('allowlist.pattern');
-  if (pattern !== undefined && !new JavaPattern(pattern).matches(key)) {
-    throw new Error(`${key} does not match allowlist.pattern`);
-  }
-  if (!Object.hasOwn(process.env, key)) throw new Error(`the environment has no ${key}`);
-  return process.env[key]!;
+  const text = parameter('allowlist.pattern');
+  const pattern = text === undefined ? null : new JavaPattern(text);
+  return (key) => {
+    if (pattern !== null && !pattern.matches(key)) throw new Error(`${key} does not match allowlist.pattern`);
+    if (!Object.hasOwn(process.env, key)) throw new Error(`the environment has no ${key}`);
+    return process.env[key]!;
+  };
 }
 
-function fromFile(path: string, key: string, parameter: Parameters): string {
-  const value = parseProperties(decodeProperties(readSmall(allowed(path, parameter)))).get(key);
-  if (value === undefined) throw new Error(`${path} has no key ${key}`);
-  return value;
+function fromFile(path: string, parameter: Parameters): Source {
+  const values = parseProperties(decodeProperties(readSmall(allowed(path, parameter))));
+  return (key) => {
+    const value = values.get(key);
+    if (value === undefined) throw new Error(`${path} has no key ${key}`);
+    return value;
+  };
 }
 
-function fromDirectory(path: string, key: string, parameter: Parameters): string {
+function fromDirectory(path: string, parameter: Parameters): Source {
   const directory = allowed(path, parameter);
-  if (!readdirSync(directory).includes(key)) throw new Error(`${path} has no file ${key}`);
-  return new TextDecoder('utf-8', { fatal: true }).decode(readSmall(join(directory, key)));
+  const names = new Set(readdirSync(directory));
+  return (key) => {
+    if (!names.has(key)) throw new Error(`${path} has no file ${key}`);
+    return new TextDecoder('utf-8', { fatal: true }).decode(readSmall(join(directory, key)));
+  };
 }
 
 /** The path without links, if `allowed.paths` has it. */

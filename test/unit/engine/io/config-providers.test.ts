@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import fs, { writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { readSettings } from '#engine/coordinator/settings.ts';
@@ -60,6 +61,18 @@ test('large files are refused, and so are many variables that are large together
   assert.throws(() => fill(`\${dir:${home}/open:medium}`.repeat(1000)), /too long/);
   const unclosed = `\${env:`.repeat(200_000);
   assert.equal(fill(unclosed), unclosed);
+});
+
+test('a file is read once, however many variables name it', (t) => {
+  const { home, fill } = setUp(t);
+  const reads = t.mock.method(fs, 'readFileSync');
+  syncBuiltinESMExports();
+  t.after(() => {
+    reads.mock.restore();
+    syncBuiltinESMExports();
+  });
+  assert.equal(fill(`\${file:${home}/open/a.properties:with:colon}`.repeat(100)), '2'.repeat(100));
+  assert.equal(reads.mock.callCount(), 1);
 });
 
 test('a node and the commands read the same values, also for overrides', (t) => {

@@ -1,7 +1,7 @@
 import type { RemoteEvent } from './metadata-records.ts';
 import { partitionDeletion } from './metadata-records.ts';
 import { PartitionCatalogue } from './partition-catalogue.ts';
-import { partitionKey, type TieredPartition } from './segment-metadata.ts';
+import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 
 /** All segments in the tier, as the records of `__remote_log_metadata` describe them. */
 export class Catalogue {
@@ -9,7 +9,7 @@ export class Catalogue {
 
   /** Undefined if the partition has no segments in the tier. The object is valid until its last segment is deleted. */
   of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalogue | undefined {
-    return this.byKey.get(partitionKey(partition));
+    return this.byKey.get(tieredKey(partition));
   }
 
   partitions(): MapIterator<PartitionCatalogue> {
@@ -21,7 +21,7 @@ export class Catalogue {
     if (event.kind === 'segment') {
       const { segment } = event;
       const partition = this.of(segment) ?? new PartitionCatalogue(segment);
-      this.byKey.set(partitionKey(segment), partition);
+      this.byKey.set(tieredKey(segment), partition);
       partition.add(segment, recordOffset);
     } else if (event.kind === 'change') {
       const partition = this.of(event);
@@ -33,6 +33,6 @@ export class Catalogue {
   }
 
   forget(partition: TieredPartition): void {
-    this.byKey.delete(partitionKey(partition));
+    this.byKey.delete(tieredKey(partition));
   }
 }

@@ -1,4 +1,5 @@
 import type { NodeId, TopicId, Uuid } from '../base/brands.ts';
+import { partitionKey } from '../base/partition-key.ts';
 import type { EpochStart } from '../log/epoch-checkpoint.ts';
 
 /** By their numbers in `__remote_log_metadata`. */
@@ -35,6 +36,6 @@ export interface RemoteSegment extends TieredPartition {
 }
 
 /** A partition's key in maps. */
-export function partitionKey({ topicId, partition }: Omit<TieredPartition, 'topic'>): string {
-  return `${topicId}:${partition}`;
+export function tieredKey({ topicId, partition }: Omit<TieredPartition, 'topic'>): string {
+  return partitionKey(topicId, partition);
 }

@@ -1,7 +1,7 @@
 import type { Uuid } from '../base/brands.ts';
 import type { Link } from './link.ts';
 import type { Remover } from './remover.ts';
-import { partitionKey, type TieredPartition } from './segment-metadata.ts';
+import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import { fatesOf } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
@@ -37,7 +37,7 @@ export class Sweeper {
 
   stoppedLeading(partition: TieredPartition): void {
     if (this.parts.metadata.isReady && this.parts.metadata.partition(partition) !== undefined) {
-      this.lastLed.add(partitionKey(partition));
+      this.lastLed.add(tieredKey(partition));
     }
   }
 
@@ -50,17 +50,17 @@ export class Sweeper {
     const { metadata, clock, topic } = this.parts;
     const { imageOffset, fates } = await link.call(fatesOf, others);
     const nowMs = clock.monotonicMs();
-    const deleted = others.filter((_, at) => fates[at] === 'deleted').map(partitionKey);
+    const deleted = others.filter((_, at) => fates[at] === 'deleted').map(tieredKey);
     this.deletedSinceMs = new Map(deleted.map((key) => [key, this.deletedSinceMs.get(key) ?? nowMs]));
     for (const key of this.lastLed) if (!this.deletedSinceMs.has(key)) this.lastLed.delete(key);
     const own = others.filter((partition, at) => {
-      const key = partitionKey(partition);
+      const key = tieredKey(partition);
       if (fates[at] !== 'deleted') return fates[at] === 'disabled';
       const isOverdue = nowMs - this.deletedSinceMs.get(key)! >= graceMs(this.parts);
       return this.lastLed.has(key) || (isOverdue && ledMetadataPartitions.includes(metadata.homeOf(partition)));
     });
     const seen = own.map((partition) => {
-      const key = partitionKey(partition);
+      const key = tieredKey(partition);
       const segmentIds = new Set(metadata.partition(partition)?.segments.map(({ segmentId }) => segmentId));
       const earlier = this.sightings.get(key);
       return { key, segmentIds, earlier: earlier && segmentIds.isSubsetOf(earlier.segmentIds) ? earlier : null };
@@ -84,7 +84,7 @@ export class Sweeper {
   }
 
   private provenOf(partition: TieredPartition): ReadonlySet<Uuid> | undefined {
-    const sighting = this.sightings.get(partitionKey(partition));
+    const sighting = this.sightings.get(tieredKey(partition));
     return sighting !== undefined && this.imageOffset >= sighting.imageOffset ? sighting.segmentIds : undefined;
   }
 }

@@ -10,7 +10,7 @@ import { type MetadataSettings, metadataSettings } from './metadata-settings.ts'
 import { TierReads } from './read/serve-reads.ts';
 import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
-import { partitionKey, type TieredPartition } from './segment-metadata.ts';
+import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
 import { Slots } from './slots.ts';
 import { Sweeper } from './sweeper.ts';
@@ -151,7 +151,7 @@ export class Tier {
     this.tasks = new Map();
     for (const [shard, { replicas }] of surveys.entries()) {
       for (const partition of replicas) {
-        const key = partitionKey(partition);
+        const key = tieredKey(partition);
         this.tasks.set(
           key,
           earlier.get(key) ?? new ReplicaTask(partition, this.links[shard], this.parts, this.workers),
@@ -166,7 +166,7 @@ export class Tier {
   }
 
   private async sweep(ledMetadataPartitions: readonly number[]): Promise<void> {
-    const isOther = (partition: TieredPartition): boolean => !this.tasks.has(partitionKey(partition));
+    const isOther = (partition: TieredPartition): boolean => !this.tasks.has(tieredKey(partition));
     const others = [...this.parts.metadata.catalogue.partitions()].map(({ partition }) => partition).filter(isOther);
     for (const partition of await this.sweeper.find(this.links[0], others, ledMetadataPartitions)) {
       this.work(partition, () => (isOther(partition) ? this.sweeper.empty(partition) : undefined));
@@ -179,7 +179,7 @@ export class Tier {
       let hasMore: boolean | undefined = true;
       while (hasMore === true && !this.isClosed) hasMore = await step();
     };
-    this.once(partitionKey(partition), repeat, nameOf(partition));
+    this.once(tieredKey(partition), repeat, nameOf(partition));
   }
 
   private once(key: string, task: () => Promise<void>, subject = key): void {

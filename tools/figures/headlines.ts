@@ -11,7 +11,10 @@ const headlines: readonly (readonly [workload: string, figure: string, texts: Te
   [
     'produce-64k',
     'broker CPU s/GB',
-    { english: 'the processor time for each GB', chinese: '处理每 GB 数据所用的 CPU 时间' },
+    {
+      english: 'the processor time for each GB that is produced in batches of 64 KB',
+      chinese: '以 64 KB 批次写入每 GB 数据所用的 CPU 时间',
+    },
   ],
   ['memory', 'after load MB', { english: 'the memory after load', chinese: '负载过后的内存占用' }],
   ['start', 'warm ms', { english: 'the time of a start', chinese: '启动时间' }],

@@ -144,7 +144,8 @@ export function renderFigures(runs: readonly Run[]): string {
   if (shown.length === 0) return noResults;
   const lines = shown.map((one) => tableRow(one, newest.get(one.workload)!));
   const sources = [...new Set(shown.map(({ workload }) => workload))].map((name) => sourceLine(newest.get(name)!));
-  const claims = renderClaims(newest);
+  // A published claim is checked only by a fair comparison.
+  const claims = renderClaims(new Map([...newest].filter(([, run]) => !isCold(run))));
   return [
     ...head,
     ...lines,

@@ -73,6 +73,14 @@ test('of what was fetched the copied bytes are those of fetches, whichever sink 
   }
 });
 
+test('a claim stands on the page only where both brokers were warm', () => {
+  const summary = { ours: { 'requests/s': spread(400) }, peer: { 'requests/s': spread(100) } };
+  const [inMemory, onDisk] = ['claim flush', 'claim flush disk'].map((name) => ({ ...run('2026', name, 1), summary }));
+  const other = run('2026', 'fetch', 1);
+  assert.doesNotMatch(renderFigures([other, inMemory, onDisk]), /Published claims/);
+  assert.match(renderFigures([other, warmed(inMemory), onDisk]), /\| 400 \| 100 \| \*\*4×\*\* \| {2}\|/);
+});
+
 test('a page without markers is refused', () => {
   assert.throws(() => withFigures('no markers', 'figures', 'x'));
 });

@@ -1,6 +1,6 @@
 /** Apache Kafka's three config providers, which take values from the environment, a properties file or a directory. */
-import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join, relative, sep } from 'node:path';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, isAbsolute, join, relative, sep } from 'node:path';
 import { JavaPattern } from '../base/java-pattern/java-pattern.ts';
 import { decodeProperties, parseProperties, propertiesLimits } from '../metadata/config/properties.ts';
 import { replaceVariables } from '../metadata/config/providers.ts';
@@ -12,8 +12,14 @@ type Parameters = (name: string) => string | undefined;
 /** The values at one path. Throws an error that says why there is no value. */
 type Source = (key: string) => string;
 
+/** Reads a file. Throws an error if it is too large, alone or with those before it. */
+type Reader = (path: string) => Uint8Array;
+
 /** Throws an error that says why the path cannot be used. */
-type Provider = (path: string, parameter: Parameters) => Source;
+type Provider = (path: string, parameter: Parameters, read: Reader) => Source;
+
+/** Parsed files are kept until all variables are filled in. */
+const maxBytesOfAllFiles = 4 * propertiesLimits.characters;
 
 const providers: ReadonlyMap<string, Provider> = new Map([
   ['org.apache.kafka.common.config.provider.EnvVarConfigProvider', fromEnvironment],
@@ -28,10 +34,11 @@ const providers: ReadonlyMap<string, Provider> = new Map([
 export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<string, string> {
   if (!texts.has('config.providers')) return new Map(texts);
   const sources = new Map<string, Source>();
+  const read = limitedReader();
   let characters = 0;
   return replaceVariables(texts, ({ provider: alias, path, key }, name) => {
     try {
-      const source = sources.get(`${alias}:${path}`) ?? sourceOf(texts, `config.providers.${alias}`, path);
+      const source = sources.get(`${alias}:${path}`) ?? sourceOf(texts, `config.providers.${alias}`, path, read);
       sources.set(`${alias}:${path}`, source);
       const value = source(key);
       characters += value.length;
@@ -43,10 +50,10 @@ export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<stri
   });
 }
 
-function sourceOf(texts: ReadonlyMap<string, string>, prefix: string, path: string): Source {
+function sourceOf(texts: ReadonlyMap<string, string>, prefix: string, path: string, read: Reader): Source {
   const provider = providers.get(texts.get(`${prefix}.class`)?.trim() ?? '');
   if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...providers.keys()].join(', ')}`);
-  return provider(path, (parameter) => texts.get(`${prefix}.param.${parameter}`));
+  return provider(path, (parameter) => texts.get(`${prefix}.param.${parameter}`), read);
 }
 
 function fromEnvironment(path: string, parameter: Parameters): Source {
@@ -60,8 +67,8 @@ function fromEnvironment(path: string, parameter: Parameters): Source {
   };
 }
 
-function fromFile(path: string, parameter: Parameters): Source {
-  const values = parseProperties(decodeProperties(readSmall(allowed(path, parameter))));
+function fromFile(path: string, parameter: Parameters, read: Reader): Source {
+  const values = parseProperties(decodeProperties(read(allowed(path, parameter))));
   return (key) => {
     const value = values.get(key);
     if (value === undefined) throw new Error(`${path} has no key ${key}`);
@@ -69,12 +76,12 @@ function fromFile(path: string, parameter: Parameters): Source {
   };
 }
 
-function fromDirectory(path: string, parameter: Parameters): Source {
+function fromDirectory(path: string, parameter: Parameters, read: Reader): Source {
   const directory = allowed(path, parameter);
-  const names = new Set(readdirSync(directory));
   return (key) => {
-    if (!names.has(key)) throw new Error(`${path} has no file ${key}`);
-    return new TextDecoder('utf-8', { fatal: true }).decode(readSmall(join(directory, key)));
+    const file = join(directory, key);
+    if (key === '' || key !== basename(key) || !existsSync(file)) throw new Error(`${path} has no file ${key}`);
+    return new TextDecoder('utf-8', { fatal: true }).decode(read(file));
   };
 }
 
@@ -94,11 +101,16 @@ function allowed(path: string, parameter: Parameters): string {
   return real;
 }
 
-function readSmall(path: string): Uint8Array {
-  const found = statSync(path);
-  if (!found.isFile()) throw new Error(`${path} is not a file`);
-  if (found.size > propertiesLimits.characters) {
-    throw new Error(`${path} has more than ${propertiesLimits.characters} bytes`);
-  }
-  return readFileSync(path);
+function limitedReader(): Reader {
+  let bytes = 0;
+  return (path) => {
+    const found = statSync(path);
+    if (!found.isFile()) throw new Error(`${path} is not a file`);
+    if (found.size > propertiesLimits.characters) {
+      throw new Error(`${path} has more than ${propertiesLimits.characters} bytes`);
+    }
+    bytes += found.size;
+    if (bytes > maxBytesOfAllFiles) throw new Error(`all files together have more than ${maxBytesOfAllFiles} bytes`);
+    return readFileSync(path);
+  };
 }

@@ -44,6 +44,9 @@ test('a variable without a value is refused, with the key and the reason', (t) =
     [`file:${home}/open/../open-not/a.properties:word`, /is not in allowed\.paths/],
     [`file:${home}/open/link:word`, /is not in allowed\.paths/],
     [`dir:${home}/open:../open-not/a.properties`, /has no file/],
+    [`dir:${home}/open:none`, /has no file none/],
+    [`dir:${home}/open:`, /has no file/],
+    [`dir:${home}/open:..`, /is not a file/],
   ];
   for (const [variable, message] of refusals) {
     assert.throws(() => fill(`\${${variable}}`), { name: 'ConfigError', message }, variable);
@@ -59,6 +62,10 @@ test('large files are refused, and so are many variables that are large together
   writeFileSync(join(home, 'open/medium'), 'x'.repeat(1 << 20));
   assert.throws(() => fill(`\${dir:${home}/open:large}`), /has more than 4194304 bytes/);
   assert.throws(() => fill(`\${dir:${home}/open:medium}`.repeat(1000)), /too long/);
+  writeFileSync(join(home, 'open/comments'), `a=1\n#${'x'.repeat(3 << 20)}`);
+  const spellings = Array.from({ length: 100 }, (_, index) => `\${file:${home}/open/${'./'.repeat(index)}comments:a}`);
+  assert.equal(fill(spellings.slice(0, 5).join('')), '11111');
+  assert.throws(() => fill(spellings.join('')), /all files together have more than 16777216 bytes/);
   const unclosed = `\${env:`.repeat(200_000);
   assert.equal(fill(unclosed), unclosed);
 });

@@ -8,7 +8,7 @@ import { keptLittle } from '../pages.ts';
 import { residentMb } from '../process-stats.ts';
 import type { Figures } from '../report.ts';
 import { type BenchCluster, clusterNodes } from './cluster.ts';
-import { createClusterTopic, deleteClusterTopic } from './topics.ts';
+import { createClusterTopic, deleteClusterTopic, untilReplicated } from './topics.ts';
 
 /** The nodes that lead partitions, in the order in which they do. */
 export function leaders(cluster: BenchCluster, partitions: number): Measured {
@@ -33,7 +33,7 @@ export const inFlight = 5;
 
 export async function produceRound(
   cluster: BenchCluster,
-  { shape, partitions, replicas, acks = -1, connections = usualConnections }: ClusterProduce,
+  { shape, partitions, replicas = clusterNodes, acks = -1, connections = usualConnections }: ClusterProduce,
   name: string,
   options: Options,
 ): Promise<Figures> {
@@ -52,10 +52,17 @@ export async function produceRound(
       acks,
       gather: options.gather,
     });
+    // Without acks=all the leaders may run ahead, so the time that the followers still need counts too.
+    const mayRunAhead = acks !== -1 && replicas > 1;
+    const endedAtMs = performance.now();
+    if (mayRunAhead) await untilReplicated(cluster.client, topic, replicas);
+    const behindSeconds = (performance.now() - endedAtMs) / 1000;
+    const seconds = round.seconds * (1 + behindSeconds / round.allSeconds);
     const { records } = await batchOf(shape, 0);
     return {
-      'MB/s': round.bytesSent / round.seconds / 1e6,
-      'records/s': (round.requests * records) / round.seconds,
+      'MB/s': round.bytesSent / seconds / 1e6,
+      'records/s': (round.requests * records) / seconds,
+      ...(mayRunAhead ? { 'accepted records/s': (round.requests * records) / round.seconds } : {}),
       'p50 us': round.latencyUs.p50,
       'p99 us': round.latencyUs.p99,
     };

@@ -54,6 +54,13 @@ export async function untilInSync(
   });
 }
 
+/** Waits until all replicas have what the leaders have now. */
+export async function untilReplicated(client: ClusterClient, topic: Topic, replicas: number): Promise<void> {
+  // A record with acks=all does not wait for a follower that has left the ISR.
+  await untilWritten(client, topic);
+  await untilInSync(client, topic.name, topic.partitions, replicas);
+}
+
 /**
  * One node knows who leads before the leader does: each partition takes a record on all replicas before it counts. Resolves
  * with where the next records will lie.

@@ -31,6 +31,21 @@ test('two claims give a table, a page and result lines', async (t) => {
   assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*transactions of one record/);
 });
 
+test('a claim with acks=1 waits for its followers', async (t) => {
+  if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
+  const directory = tempDirFor(t);
+  const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));
+  const { code, stderr } = await claims(
+    ...['--only', 'producer-acks-1', '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1'],
+    ...['--warm', '0', '--on', 'memory', '--memory', directory, '--ballast-gb', '0'],
+    ...['--results', results, '--out', page],
+  );
+  assert.equal(code, 0, stderr);
+  const [run] = parseRuns(readFileSync(results, 'utf8'));
+  const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => valuesOf(run, 'ours', name)[0]);
+  assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
+});
+
 test('the list has every claim with its time, and a wrong name gives one line and status 2', async () => {
   const { code, stdout } = await claims('--list');
   assert.equal(code, 0);

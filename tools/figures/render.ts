@@ -55,6 +55,7 @@ const rows: readonly Row[] = [
   row('memory', 'idle MB', 'resident memory, idle, MB'),
   row('memory', 'after load MB', 'resident memory after load, MB'),
   row('memory', 'peak MB', 'resident memory at its highest, MB'),
+  row('stall', 'p99 us undisturbed', 'two directories, 1,000 requests a second to one of them: 99th percentile, µs'),
   row('stall', 'p99 us', 'one of two directories stalls: 99th percentile in the other, µs'),
   row('stall', 'longest heartbeat ms', 'the same, longest wait of a heartbeat, ms'),
   row('commits', 'commits/s', 'offsets committed, one a request, commits/s'),

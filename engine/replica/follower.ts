@@ -61,6 +61,7 @@ export class FollowedPartition implements FollowedLog {
   readonly partition: Partition;
   readonly leaderEpoch: number;
   private readonly checksum: Checksum;
+  private hasEnded = false;
 
   constructor(partition: Partition, leaderEpoch: number, checksum: Checksum) {
     this.partition = partition;
@@ -85,7 +86,13 @@ export class FollowedPartition implements FollowedLog {
     });
   }
 
+  /** Another fetcher may take over in the same epoch. What this one has not begun is left to that one. */
+  end(): void {
+    this.hasEnded = true;
+  }
+
   private get isCurrent(): boolean {
+    if (this.hasEnded) return false;
     const { role, leaderEpoch, isOnline } = this.partition;
     return role === 'follower' && leaderEpoch === this.leaderEpoch && isOnline && !this.partition.isToLead;
   }

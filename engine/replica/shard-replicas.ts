@@ -41,8 +41,8 @@ export interface ShardReplicasOptions {
 
 /** Copies partitions that other nodes lead. */
 export interface Followers {
-  /** `leader` -1: there is none now. Called again when the leader or its epoch changed. */
-  follow(partition: Partition, leader: NodeId): void;
+  /** `leader` -1: there is none now. Called again when the leader, its epoch or the ISR changed. */
+  follow(partition: Partition, leader: NodeId, isInIsr: boolean): void;
   remove(row: PartitionRow): void;
 }
 
@@ -263,7 +263,7 @@ export class ShardReplicas implements PartitionSource {
     } else if (term.replicas.includes(nodeId)) {
       partition.follow(term.leaderEpoch);
       this.sleepers?.follows(partition);
-      followers?.follow(partition, term.leader);
+      followers?.follow(partition, term.leader, term.isr.includes(nodeId));
     } else this.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, () => {});
   }
 

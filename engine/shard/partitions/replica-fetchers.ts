@@ -25,14 +25,20 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
 interface Following {
   readonly leader: NodeId;
   readonly leaderEpoch: number;
+  readonly isInIsr: boolean;
   readonly partition: Partition;
+  readonly log: FollowedPartition;
   /** The fetchers that may copy the partition; undefined: it has no leader. */
   readonly group: string | undefined;
   /** The number of its fetcher in the group. */
   readonly place: number;
 }
 
-/** The fetchers of one shard: some for each broker that leads partitions which this shard follows. */
+/**
+ * The fetchers of one shard: some for each broker that leads partitions which this shard follows. A fetcher asks again
+ * only when it has copied all of an answer. So replicas outside the ISR have fetchers of their own, and producers with
+ * acks=all do not wait while these catch up.
+ */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
   private readonly fetchers = new Map<string, Fetcher>();
@@ -58,22 +64,22 @@ export class ReplicaFetchers implements Followers {
     return most;
   }
 
-  follow(partition: Partition, leader: NodeId): void {
+  follow(partition: Partition, leader: NodeId, isInIsr: boolean): void {
     const { row } = partition.identity;
     const { leaderEpoch } = partition;
     const known = this.following.get(row);
     const index = partition.identity.partition % this.options.fetchersPerLeader();
-    const group = leader < 0 ? undefined : `${leader}/${index}`;
+    const group = leader < 0 ? undefined : `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}`;
     const isSame = known?.partition === partition && known.leaderEpoch === leaderEpoch && known.group === group;
     if (isSame || this.isClosed) return;
     this.remove(row);
     const place = group === undefined ? -1 : this.places.take(group);
-    const following = { leader, leaderEpoch, partition, group, place };
+    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum);
+    const following = { leader, leaderEpoch, isInIsr, partition, log, group, place };
     this.following.set(row, following);
     if (group === undefined) return;
     const fetcherKey = `${group}/${place}`;
     const { topicId, topic, partition: number } = partition.identity;
-    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum);
     log.begin(() => {
       if (this.isClosed || this.following.get(row) !== following) return;
       this.fetcherOf(fetcherKey, leader).add({ row, topicId, topic, partition: number, leaderEpoch, log });
@@ -84,8 +90,8 @@ export class ReplicaFetchers implements Followers {
   /** The number of fetchers may have changed. This is work for `Slices`. */
   *configChanged(): Generator<void> {
     for (const following of [...this.following.values()]) {
-      const { partition, leader } = following;
-      if (this.following.get(partition.identity.row) === following) this.follow(partition, leader);
+      const { partition, leader, isInIsr } = following;
+      if (this.following.get(partition.identity.row) === following) this.follow(partition, leader, isInIsr);
       yield;
     }
   }
@@ -94,7 +100,8 @@ export class ReplicaFetchers implements Followers {
     const known = this.following.get(row);
     if (known === undefined) return;
     this.following.delete(row);
-    const { group, place } = known;
+    const { log, group, place } = known;
+    log.end();
     if (group === undefined) return;
     this.places.giveBack(group, place);
     const key = `${group}/${place}`;

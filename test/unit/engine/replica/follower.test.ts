@@ -43,7 +43,7 @@ test('a log that is cut below its recovery point grows again when the checkpoint
   assert.ok(saidWhenCut! <= 2, `${saidWhenCut}`);
 });
 
-test('who follows in the next epoch begins when the log is no longer being cut for the last one', async () => {
+test('the follower of the next epoch begins when the log is no longer being cut for the last one', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;
   const events: string[] = [];
@@ -52,6 +52,18 @@ test('who follows in the next epoch begins when the log is no longer being cut f
   new FollowedPartition(partition, leaderEpoch + 1, checksum).begin(() => events.push(`begins at ${checkpointed()}`));
   await cluster.until(() => events.length === 2, 'the log is followed again');
   assert.deepEqual(events, ['begins at 1', 'cut']);
+});
+
+test('a change that waits for the log is dropped when another fetcher takes over', async () => {
+  const { cluster, partition } = await durableFollower();
+  const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
+  let outcome: string | undefined;
+  partition.hold();
+  followed.cutTo(2, (told) => void (outcome = told));
+  followed.end();
+  partition.release();
+  await cluster.until(() => outcome !== undefined, 'the change has ended');
+  assert.deepEqual([outcome, partition.log.logEndOffset], ['gone', 5]);
 });
 
 test('a log that has lost durable records is there when the checkpoint file says so', async () => {

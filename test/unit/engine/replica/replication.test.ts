@@ -101,6 +101,31 @@ test('more fetchers share what is followed, and all of it is followed on', async
   }
 });
 
+test('acks=all does not wait while another partition of the follower catches up', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 4 });
+  const [busy, behind] = [0, 2];
+  const produce = async (partition: number): Promise<number | undefined> =>
+    (await cluster.produceAndWait(1, partition, testBatch(), { timeoutMs: 100 }))?.errorCode;
+  assert.deepEqual([await produce(busy), await produce(behind)], [0, 0]);
+  cluster.network.cut('1', '2');
+  const state = cluster.state(behind);
+  cluster.controller.topics[0]!.partitions[behind] = { ...state, isr: [1], partitionEpoch: state.partitionEpoch + 1 };
+  cluster.controller.offset += 1;
+  cluster.publish();
+  await cluster.run(50);
+  assert.equal(await produce(behind), 0);
+  // A held log stands for one that takes long to write.
+  const slow = cluster.nodes.get(2)!.partition(clusterTopic, behind);
+  slow.hold();
+  cluster.network.mend();
+  await cluster.run(3000);
+  assert.deepEqual([await produce(busy), await produce(busy)], [0, 0]);
+  assert.deepEqual([slow.log.logEndOffset, cluster.state(behind).isr], [1, [1]]);
+  slow.release();
+  await cluster.until(() => cluster.state(behind).isr.length === 2, 'the replica has caught up');
+  assert.deepEqual([await produce(behind), await produce(busy), slow.log.logEndOffset], [0, 0, 3]);
+});
+
 test('with too few replicas in sync acks=all is refused before, or told after, the append', async () => {
   const properties = new Map([['replica.lag.time.max.ms', '2000']]);
   const topicConfigs = new Map([['min.insync.replicas', '2']]);

@@ -125,8 +125,9 @@ export class LogWatch implements LogObserver, MetadataListener {
   committed(highWatermark: Offset): void {
     this.#moved(highWatermark);
     const { image, driver } = this.#quorum;
+    // A new leader commits what is left of the last epoch before it counts as the leader.
+    this.#world.partitions.look(image, this.#world.coverage);
     if (driver.isLeader()) {
-      this.#world.partitions.look(image, this.#world.coverage);
       this.#world.leaders.look(image);
       this.#world.coordinators.look(image);
     }

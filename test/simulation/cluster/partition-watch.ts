@@ -3,7 +3,7 @@ import type { PartitionState } from '../../../engine/metadata/image/partition-st
 import type { Coverage } from '../coverage.ts';
 import { topicOf, uncleanTopic } from '../workload/records.ts';
 
-/** Counts what becomes of the partitions of both topics, as whoever leads the quorum has it. */
+/** Counts what becomes of the partitions of both topics, as the newest committed image has it. */
 export class PartitionWatch {
   readonly #last = new Map<number, PartitionState>();
   readonly #lastUnclean = new Map<number, PartitionState>();

@@ -253,7 +253,7 @@ export function isRecent(state: LogState, segment: Segment, positionBytes: numbe
 }
 
 /** The result of `findBatch`; `sizeBytes` 0 means nothing was found. */
-export interface FoundBatch {
+interface FoundBatch {
   readonly positionBytes: number;
   readonly sizeBytes: number;
   readonly baseOffset: number;
@@ -262,13 +262,7 @@ export interface FoundBatch {
 const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0, baseOffset: -1 };
 
 /** Finds the first batch at or after `fromBytes` whose last offset is at or after `offset`. */
-export function findBatch(
-  state: LogState,
-  segment: Segment,
-  fromBytes: number,
-  offset: number,
-  answer: LogDone<FoundBatch>,
-) {
+function findBatch(state: LogState, segment: Segment, fromBytes: number, offset: number, answer: LogDone<FoundBatch>) {
   const done = segment.held(answer);
   let found = noBatch;
   const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);

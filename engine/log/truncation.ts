@@ -1,16 +1,15 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
-import { batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
 import { scanBatches, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import { removeSegmentFiles } from './directory-files.ts';
 import type { EntryTable } from './entry-table.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
-import type { Finished } from './log-error.ts';
+import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
-import { findBatch } from './reader.ts';
 import type { Segment } from './segment.ts';
 import { syncNames, writeSnapshots } from './state-files.ts';
 
@@ -135,20 +134,49 @@ function dropForGood(state: LogState, segment: Segment, done: Finished) {
   inOrder([(next) => dropSegment(state, segment, next), (next) => syncRemovals(state, next)], done);
 }
 
-/**
- * Cuts the last segment. The search begins before the batch that contains `offset`, because in some batches the base
- * offset is only known from the batch before.
- */
+/** Where the first batch that is removed begins. */
+interface Cut {
+  readonly positionBytes: number;
+  readonly baseOffset: number;
+}
+
 function cutSegment(state: LogState, segment: Segment, offset: number, done: Finished) {
-  findBatch(state, segment, segment.indexes!.offsets.positionFor(offset - 1), offset, (error, batch) => {
+  findCut(state, segment, offset, (error, cut) => {
     if (error !== null) return done(error);
-    const isCut = batch.sizeBytes > 0;
-    const left = segment.cutTo(isCut ? batch.positionBytes : segment.sizeBytes);
+    const left = segment.cutTo(cut?.positionBytes ?? segment.sizeBytes);
     state.segments[state.segments.length - 1] = left;
     // A batch that contains the offset is removed as a whole.
-    state.logEndOffset = isCut ? Math.max(state.logStartOffset, Math.min(offset, batch.baseOffset)) : offset;
-    return isCut ? segment.whenFree(() => cutFiles(state, left, offset, done)) : done(null);
+    state.logEndOffset = cut === null ? offset : Math.max(state.logStartOffset, Math.min(offset, cut.baseOffset));
+    return cut === null ? done(null) : segment.whenFree(() => cutFiles(state, left, offset, done));
   });
+}
+
+/**
+ * Null: no batch reaches `offset`. The search begins before the batch that contains it, because in some batches the
+ * base offset is only known from the batch before. No checksum covers a base offset, and a wrong one would cut off
+ * records that have to stay. So the batch before or the one after has to confirm it.
+ */
+function findCut(state: LogState, segment: Segment, offset: number, answer: LogDone<Cut | null>) {
+  const done = segment.held(answer);
+  const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
+  let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;
+  let cut: Cut | null = null;
+  scanBatches(
+    state.disk,
+    scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
+    (bytes, at, _sizeBytes, positionBytes) => {
+      // The scanner has seen that this batch begins behind the last one.
+      if (cut !== null) return false;
+      const endOffset = batchLastOffset(bytes, at) + 1;
+      if (endOffset <= offset) keptEndOffset = endOffset;
+      else cut = { positionBytes, baseOffset: batchBaseOffset(bytes, at) };
+      return cut === null || keptEndOffset !== offset;
+    },
+    (error, endBytes, outcome) => {
+      const isDamaged = outcome === 'corrupt' || outcome === 'torn';
+      done(error ?? (isDamaged ? new LogError('corrupt', `${segment.file.path} at ${endBytes}`) : null), cut);
+    },
+  );
 }
 
 function cutFiles(state: LogState, segment: Segment, offset: number, done: Finished) {

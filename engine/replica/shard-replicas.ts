@@ -213,8 +213,8 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /** A log was recovered and is open. If the partition has other replicas, it is compared with them now or later. */
-  recovered({ identity: { row } }: Partition): void {
-    if (this.mustOpen(row, true)) this.wake(row);
+  private recovered({ identity: { row }, isOnline }: Partition): void {
+    if (isOnline && this.mustOpen(row, true)) this.wake(row);
   }
 
   /**
@@ -417,7 +417,8 @@ export class ShardReplicas implements PartitionSource {
     };
     const partition = new Partition(identity, host, metadata.runtime);
     this.partitions.set(row, partition);
-    this.unrecovered.delete(row);
+    // Retention or a request may open the log before recovery comes to it.
+    if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
     this.sleepers?.made(partition);
     const term = metadata.partitions.termOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);

@@ -103,7 +103,6 @@ export class PartitionUpkeep {
         const index = runtime.logDirectory(partition.identity.row);
         if (index >= 0) counts[index]! += 1;
         this.keepForRetries(partition);
-        this.replicas.recovered(partition);
         next();
       },
       (index) => {

@@ -41,6 +41,23 @@ test('a follower that is gone leaves the ISR, and comes back into it when it has
   assert.equal(cluster.nodes.get(3)!.partition(clusterTopic, 0).log.highWatermark, 2);
 });
 
+test('all replicas of a killed node come back into the ISR, although retention overtakes their recovery', async () => {
+  const properties = new Map([
+    ['log.initial.task.delay.ms', '0'],
+    ['log.retention.check.interval.ms', '1000'],
+  ]);
+  const cluster = await ReplicaCluster.start({ properties, shards: 1, partitions: 60, diskMs: 20 });
+  const all = Array.from({ length: 60 }, (_, partition) => partition);
+  for (const partition of all) {
+    assert.equal((await cluster.produceAndWait(cluster.state(partition).leader, partition, testBatch()))?.errorCode, 0);
+  }
+  cluster.kill(3);
+  cluster.fence(3);
+  await cluster.run(100);
+  await cluster.restart(3);
+  await cluster.until(() => all.every((partition) => cluster.state(partition).isr.includes(3)), 'all are in sync');
+});
+
 test('records do not wait for a replica whose directory has failed, and no leader takes it back', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2, partitions: 4, shards: 1 });
   const all = [0, 1, 2, 3];

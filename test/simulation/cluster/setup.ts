@@ -104,7 +104,14 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
   if (!withData) return inRoles;
   const whole = random.oneIn(3) ? withGroups(inRoles, random) : inRoles;
   if (random.oneIn(2)) return whole;
-  return { ...whole, properties: new Map([...whole.properties, [idleKey, String(100 + random.below(600))]]) };
+  const sleepy = new Map([
+    ...whole.properties,
+    [idleKey, String(100 + random.below(600))],
+    // Retention deletes nothing in so short a run, but it opens and closes logs beside recovery and sleep.
+    ['log.initial.task.delay.ms', '0'],
+    ['log.retention.check.interval.ms', '1000'],
+  ]);
+  return { ...whole, properties: sleepy };
 }
 
 const idleKey = 'millrace.partition.idle.ms';

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Client, connect } from '../../client/client.ts';
+import { KafkaError } from '../../client/errors.ts';
 import { alterReassignments } from '../../client/reassignments.ts';
 import { writeRemoteEvents } from '../../client/remote-metadata.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import * as records from '../../engine/remote/metadata-records.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
@@ -26,6 +28,22 @@ async function place(client: Client, topic: string, replicas: readonly number[])
     const [{ leader, inSyncReplicas }] = (await client.admin.topic(topic)).partitions;
     return leader === replicas[0] && inSyncReplicas.toSorted().join() === replicas.toSorted().join();
   }, `${topic} is on ${replicas}`);
+}
+
+/** Apache Kafka answers UNKNOWN_SERVER_ERROR until it has read the topic of the tier. Returns how often it did. */
+async function readAfterStart(topic: TieredTopic, first: number): Promise<number> {
+  let refusals = 0;
+  await until(async () => {
+    try {
+      await topic.assertReadable(first);
+      return true;
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.code !== errorCode.UNKNOWN_SERVER_ERROR) throw error;
+      refusals++;
+      return false;
+    }
+  }, 'Apache Kafka reads from the tier');
+  return refusals;
 }
 
 /** Each record is what our codec makes of it, and stands where our partitioner puts it. Answers who wrote them. */
@@ -103,7 +121,8 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   await cluster.node(apache).stop();
   await cluster.node(apache).start();
   await place(client, 'shared', [apache, ours]);
-  await topic.assertReadable(2200);
+  const refusals = await readAfterStart(topic, 2200);
+  t.diagnostic(`Apache Kafka refused ${refusals} reads after its start`);
 
   await place(client, 'shared', [ours, apache]);
   await topic.write(10);

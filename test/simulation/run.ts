@@ -8,6 +8,7 @@ import type { SimulationResult } from './simulate.ts';
  * without some of its faults, or down to the faults that it needs to fail.
  * `--seeds from..to`, or `--minutes M [--from N]`: many; with `--first` until one fails.
  * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
+ * From seed 1000001 on, those two have a streams group instead.
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
  * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
  * With `--hosts`, alone or beside `--data`, nodes watch each other's hosts, and these vanish or only seem to.

@@ -107,7 +107,8 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.withHosts === true) return drawHostSetup(random, withData);
   if (withShares === true) return drawShareSetup(random);
   if (withDelays === true) return { ...drawSetup(random, true), groups: 0 };
-  return withTransactions === true ? drawTransactionSetup(random) : drawSetup(random, withData);
+  if (withTransactions === true) return drawTransactionSetup(random);
+  return withData && options.seed >= firstStreamsSeed ? drawStreamsSetup(random) : drawSetup(random, withData);
 }
 
 /** One life of a cluster, from its seed: faults, then none, and all is well again. */
@@ -171,8 +172,7 @@ class Simulation {
   constructor(world: World, options: SimulationOptions) {
     this.#world = world;
     this.#options = options;
-    const isOfStreams = options.withData === true && options.seed >= firstStreamsSeed;
-    const drawn = isOfStreams ? drawStreamsSetup(world.chance()) : setupFrom(world.chance(), options);
+    const drawn = setupFrom(world.chance(), options);
     const setup = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     this.plan = setup.hosts?.hasEpisodes === true ? [] : drawPlan(world.chance(), setup);

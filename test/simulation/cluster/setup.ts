@@ -175,7 +175,7 @@ const streamsProperties = [
   ['group.streams.acceptable.recovery.lag', '0'],
 ] as const;
 
-/** Seeds with data from this one on have a streams group, and no other groups. */
+/** From this one on, seeds with data and of no other kind have a streams group, and no other groups. */
 export const firstStreamsSeed = 1_000_001;
 
 export function drawStreamsSetup(random: SeededRandom): Setup {

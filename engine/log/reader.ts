@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
-import { batchBaseOffset, batchLastOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
+import { batchLastOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
 import { hasBatchHeader, leastBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
 import { scanBatches, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
@@ -256,10 +256,9 @@ export function isRecent(state: LogState, segment: Segment, positionBytes: numbe
 interface FoundBatch {
   readonly positionBytes: number;
   readonly sizeBytes: number;
-  readonly baseOffset: number;
 }
 
-const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0, baseOffset: -1 };
+const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0 };
 
 /** Finds the first batch at or after `fromBytes` whose last offset is at or after `offset`. */
 function findBatch(state: LogState, segment: Segment, fromBytes: number, offset: number, answer: LogDone<FoundBatch>) {
@@ -271,7 +270,7 @@ function findBatch(state: LogState, segment: Segment, fromBytes: number, offset:
     request,
     (bytes, at, sizeBytes, positionBytes) => {
       if (batchLastOffset(bytes, at) < offset) return true;
-      found = { positionBytes, sizeBytes, baseOffset: batchBaseOffset(bytes, at) };
+      found = { positionBytes, sizeBytes };
       return false;
     },
     (error, endBytes, outcome) => {

@@ -24,9 +24,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
 
 interface Following {
   readonly leader: NodeId;
-  readonly leaderEpoch: number;
   readonly isInIsr: boolean;
-  readonly partition: Partition;
   readonly log: FollowedPartition;
   /** The fetchers that may copy the partition; undefined: it has no leader. */
   readonly group: string | undefined;
@@ -60,7 +58,7 @@ export class ReplicaFetchers implements Followers {
   /** How many committed records are missing in the partition that is furthest behind. */
   maxLag(): number {
     let most = 0;
-    for (const { partition } of this.following.values()) most = Math.max(most, partition.leaderLag);
+    for (const { log } of this.following.values()) most = Math.max(most, log.partition.leaderLag);
     return most;
   }
 
@@ -70,12 +68,12 @@ export class ReplicaFetchers implements Followers {
     const known = this.following.get(row);
     const index = partition.identity.partition % this.options.fetchersPerLeader();
     const group = leader < 0 ? undefined : `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}`;
-    const isSame = known?.partition === partition && known.leaderEpoch === leaderEpoch && known.group === group;
+    const isSame = known?.log.partition === partition && known.log.leaderEpoch === leaderEpoch && known.group === group;
     if (isSame || this.isClosed) return;
     this.remove(row);
     const place = group === undefined ? -1 : this.places.take(group);
     const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum);
-    const following = { leader, leaderEpoch, isInIsr, partition, log, group, place };
+    const following = { leader, isInIsr, log, group, place };
     this.following.set(row, following);
     if (group === undefined) return;
     const fetcherKey = `${group}/${place}`;
@@ -90,7 +88,8 @@ export class ReplicaFetchers implements Followers {
   /** The number of fetchers may have changed. This is work for `Slices`. */
   *configChanged(): Generator<void> {
     for (const following of [...this.following.values()]) {
-      const { partition, leader, isInIsr } = following;
+      const { leader, isInIsr } = following;
+      const { partition } = following.log;
       if (this.following.get(partition.identity.row) === following) this.follow(partition, leader, isInIsr);
       yield;
     }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { parseRuns, valuesOf } from '../../tools/figures/runs.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
@@ -12,16 +12,21 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const main = resolve(import.meta.dirname, '../../bench/claims/main.ts');
 const claims = (...args: string[]) => runCommand(process.execPath, [main, ...args]);
 
-test('two claims give a table, a page and result lines', async (t) => {
-  if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
+/** Runs a claim once, briefly and cold. */
+async function briefly(t: TestContext, claim: string) {
   const directory = tempDirFor(t);
   const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));
   const { code, stdout, stderr } = await claims(
-    ...['--only', 'transactions', '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1', '--warm', '0'],
+    ...['--only', claim, '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1', '--warm', '0'],
     ...['--on', 'memory', '--memory', directory, '--ballast-gb', '0', '--results', results, '--out', page],
   );
   assert.equal(code, 0, stderr);
-  const runs = parseRuns(readFileSync(results, 'utf8'));
+  return { runs: parseRuns(readFileSync(results, 'utf8')), stdout, page };
+}
+
+test('two claims give a table, a page and result lines', async (t) => {
+  if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
+  const { runs, stdout, page } = await briefly(t, 'transactions');
   assert.deepEqual(
     runs.map(({ workload }) => workload),
     ['claim transactions', 'claim transactions-100'],
@@ -33,15 +38,7 @@ test('two claims give a table, a page and result lines', async (t) => {
 
 test('a claim with acks=1 waits for its followers', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
-  const directory = tempDirFor(t);
-  const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));
-  const { code, stderr } = await claims(
-    ...['--only', 'producer-acks-1', '--no-peer', '--rounds', '1', '--seconds', '0.3', '--warm-up', '0.1'],
-    ...['--warm', '0', '--on', 'memory', '--memory', directory, '--ballast-gb', '0'],
-    ...['--results', results, '--out', page],
-  );
-  assert.equal(code, 0, stderr);
-  const [run] = parseRuns(readFileSync(results, 'utf8'));
+  const [run] = (await briefly(t, 'producer-acks-1')).runs;
   const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => valuesOf(run, 'ours', name)[0]);
   assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
 });

@@ -1,5 +1,6 @@
 import type { Checksum } from '../base/codec.ts';
 import type { Disk, DiskError, DiskFile } from '../base/disk.ts';
+import type { Logger } from '../base/logger.ts';
 import { repeat } from '../base/repeat.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import {
@@ -21,6 +22,7 @@ import {
   storedSum,
   uncheckedBytes,
 } from '../protocol/records/old-batches.ts';
+import { type Finished, LogError } from './log-error.ts';
 
 /**
  * Called for each batch in order, whatever its format. Its header, converted to magic 2, is at `at` in `bytes`. The
@@ -80,6 +82,27 @@ export type ScanDone = (error: DiskError | null, endBytes: number, outcome: Scan
 /** Reads a segment batch by batch in pieces of `chunkBytes`, whatever sizes the batches claim. */
 export function scanBatches(disk: Disk, request: ScanRequest, visit: BatchVisitor, done: ScanDone): void {
   new Scan(disk, request, visit, done).run();
+}
+
+/** A scan for callers that would give a wrong answer if it ended early: a broken batch is an error. */
+export function scanOrFail(disk: Disk, request: ScanRequest, visit: BatchVisitor, done: Finished): void {
+  scanBatches(disk, request, visit, (error, endBytes, outcome) => {
+    if (error !== null || outcome === 'end' || outcome === 'stopped') return done(error);
+    return done(new LogError('corrupt', `${request.file.path} at ${endBytes}`));
+  });
+}
+
+/**
+ * Ends a scan of durable records while a log is opened. A broken batch there does not keep the rest of the log from its
+ * users, but the operator has to know what is missing.
+ */
+export function warnIfBroken(logger: Logger, segment: ScannedSegment, missing: string, done: Finished): ScanDone {
+  return (error, endBytes, outcome) => {
+    if (error === null && outcome !== 'end') {
+      logger.warn({ segment: segment.file.path, endBytes }, `${missing} behind a broken batch are not known`);
+    }
+    done(error);
+  };
 }
 
 class Scan {

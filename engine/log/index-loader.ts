@@ -3,7 +3,7 @@ import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
 import { hasBatchHeader, StoredHeader } from '../protocol/records/old-batches.ts';
-import { scanBatches, scanRequest } from './batch-scanner.ts';
+import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import type { EntryTable } from './entry-table.ts';
 import { fileSuffix } from './file-names.ts';
@@ -80,7 +80,7 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
   const fresh: SegmentIndexes = { ...emptyIndexes(segment.baseOffset), transactions: loaded.transactions };
   segment.bytesSinceIndexEntry = 0;
   const request = scanRequest(segment, 0, logLimits.scanChunkBytes);
-  scanBatches(
+  scanOrFail(
     state.disk,
     request,
     (bytes, at, length, positionBytes) => {
@@ -89,9 +89,8 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
       segment.indexBatch(fresh, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
       return true;
     },
-    (error, _endBytes, outcome) => {
+    (error) => {
       if (error !== null) return done(error);
-      if (outcome !== 'end') return done(new LogError('corrupt', `${segment.file.path} holds a broken batch`));
       segment.endTimes(fresh);
       return replaceIndexFiles(state, segment, fresh, (replaceError) =>
         done(replaceError ?? install(state, segment, fresh)),

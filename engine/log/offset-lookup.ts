@@ -12,7 +12,7 @@ import {
 import { isOldBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { upgradeOldBatch } from '../protocol/records/upgrade-old-batch.ts';
-import { type BatchVisitor, scanBatches, scanRequest } from './batch-scanner.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
 import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogEnvironment, LogState } from './log-state.ts';
@@ -117,7 +117,8 @@ function latestOf(state: LogState, segment: Segment, done: LogDone<Latest>) {
 }
 
 /** Uses the last index entries of what is written, and the batches after them. */
-function latestWritten(state: LogState, segment: Segment, { offsets, times }: SegmentIndexes, done: LogDone<Latest>) {
+function latestWritten(state: LogState, segment: Segment, { offsets, times }: SegmentIndexes, answer: LogDone<Latest>) {
+  const done = segment.held(answer);
   let entry = times.table.count - 1;
   while (entry >= 0 && times.offsetAt(entry) >= state.logEndOffset) entry--;
   let timestampMs = entry < 0 ? -1 : times.timestampAt(entry);
@@ -130,7 +131,7 @@ function latestWritten(state: LogState, segment: Segment, { offsets, times }: Se
     }
     return true;
   };
-  scanBatches(state.disk, request, visit, (error) => done(error, { segment, timestampMs, offset }));
+  scanOrFail(state.disk, request, visit, (error) => done(error, { segment, timestampMs, offset }));
 }
 
 /**
@@ -166,7 +167,7 @@ function findInSegment(
   const done = segment.held(answer);
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(loadError, null);
-    if (segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
+    if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
     const { offsets, times } = segment.indexes;
     const entry = times.indexFor(timestampMs);
     const indexed = entry < 0 ? segment.baseOffset : times.offsetAt(entry);
@@ -195,7 +196,7 @@ function findByHeader(
   let position = -1;
   let size = 0;
   const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
-  scanBatches(
+  scanOrFail(
     state.disk,
     request,
     (bytes, start, length, positionBytes) => {

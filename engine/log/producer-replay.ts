@@ -1,7 +1,7 @@
 import { logLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
 import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
-import { scanBatches, scanRequest } from './batch-scanner.ts';
+import { scanBatches, scanRequest, warnIfBroken } from './batch-scanner.ts';
 import { eachInOrder } from './continuation.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { persistIndexes } from './index-files.ts';
@@ -81,7 +81,9 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       if (aborted !== null && !isTold) found.append(aborted);
       return true;
     },
-    (error) => (error === null ? noteAborted(state, segment, found, done) : done(error)),
+    warnIfBroken(state.environment.logger, segment, 'producers', (error) =>
+      error === null ? noteAborted(state, segment, found, done) : done(error),
+    ),
   );
 }
 

@@ -3,7 +3,7 @@ import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchLastOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
 import { hasBatchHeader, leastBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
-import { scanBatches, scanRequest } from './batch-scanner.ts';
+import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
@@ -265,7 +265,7 @@ function findBatch(state: LogState, segment: Segment, fromBytes: number, offset:
   const done = segment.held(answer);
   let found = noBatch;
   const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
-  scanBatches(
+  scanOrFail(
     state.disk,
     request,
     (bytes, at, sizeBytes, positionBytes) => {
@@ -273,12 +273,6 @@ function findBatch(state: LogState, segment: Segment, fromBytes: number, offset:
       found = { positionBytes, sizeBytes };
       return false;
     },
-    (error, endBytes, outcome) => {
-      if (error !== null) return done(error, noBatch);
-      if (outcome === 'corrupt' || outcome === 'torn') {
-        return done(new LogError('corrupt', `${segment.file.path} at ${endBytes}`), noBatch);
-      }
-      return done(null, found);
-    },
+    (error) => done(error, found),
   );
 }

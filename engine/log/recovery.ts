@@ -6,13 +6,13 @@ import {
   batchMaxTimestamp,
   batchPartitionLeaderEpoch,
 } from '../protocol/records/batch-view.ts';
-import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from './batch-scanner.ts';
+import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest, warnIfBroken } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import { removeSegmentFiles } from './directory-files.ts';
 import { fileSuffix } from './file-names.ts';
 import { persistIndexes } from './index-files.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
-import type { Finished, LogFailure } from './log-error.ts';
+import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { emptyIndexes, type Segment } from './segment.ts';
 
@@ -97,11 +97,8 @@ export function removeForGood(state: LogState, segments: readonly Segment[], don
   );
 }
 
-function recoverSegment(
-  state: LogState,
-  segment: Segment,
-  done: (error: LogFailure | null, isWhole: boolean) => void,
-): void {
+/** Reports whether the segment was whole. */
+function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean>): void {
   const indexes = emptyIndexes(segment.baseOffset);
   segment.indexes = indexes;
   segment.isFlushed = false;
@@ -110,7 +107,11 @@ function recoverSegment(
   segment.bytesSinceIndexEntry = 0;
   segment.maxTimestampMs = -1;
   let endOffset = segment.baseOffset;
+  let lastBatchAt = 0;
+  let lastGap = 0;
   const visit: BatchVisitor = (bytes, at, length, positionBytes) => {
+    lastBatchAt = positionBytes;
+    lastGap = batchBaseOffset(bytes, at) - endOffset;
     const lastOffset = batchLastOffset(bytes, at);
     const epoch = batchPartitionLeaderEpoch(bytes, at);
     // A lower epoch is not an error: a log from another cluster continues with the epochs of this one.
@@ -122,14 +123,41 @@ function recoverSegment(
   };
   const request = scanRequest(segment, 0, logLimits.recoveryChunkBytes, state.environment.checksum);
   scanBatches(state.disk, request, visit, (error, endBytes, outcome) => {
+    const finish = () => {
+      state.logEndOffset = endOffset;
+      if (segment !== state.activeSegment) segment.endTimes(indexes);
+      inOrder(
+        [(next) => removeIndexFiles(state, segment, next), (next) => cut(state, segment, endBytes, outcome, next)],
+        (cutError) => done(cutError, outcome === 'end'),
+      );
+    };
     if (error !== null) return done(error, false);
-    state.logEndOffset = endOffset;
-    if (segment !== state.activeSegment) segment.endTimes(indexes);
-    return inOrder(
-      [(next) => removeIndexFiles(state, segment, next), (next) => cut(state, segment, endBytes, outcome, next)],
-      (cutError) => done(cutError, outcome === 'end'),
-    );
+    if (outcome !== 'corrupt' || lastGap === 0) return finish();
+    // No checksum covers a base offset. If the next batch fits without the gap, the damage is in the one before it.
+    return baseOffsetAt(state, segment, endBytes, (readError, nextOffset) => {
+      if (readError !== null) return done(readError, false);
+      return nextOffset === endOffset - lastGap ? recoverUpTo(state, segment, lastBatchAt, done) : finish();
+    });
   });
+}
+
+/** -1: no intact batch begins there. */
+function baseOffsetAt(state: LogState, segment: Segment, positionBytes: number, done: LogDone<number>): void {
+  let baseOffset = -1;
+  const visit: BatchVisitor = (bytes, at) => {
+    baseOffset = batchBaseOffset(bytes, at);
+    return false;
+  };
+  const request = scanRequest(segment, positionBytes, logLimits.recoveryChunkBytes, state.environment.checksum);
+  scanBatches(state.disk, request, visit, (error) => done(error, baseOffset));
+}
+
+/** Cuts the segment at `endBytes`, and makes its indexes again from what is left. */
+function recoverUpTo(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
+  inOrder(
+    [(next) => cut(state, segment, endBytes, 'corrupt', next), (next) => recoverSegment(state, segment, next)],
+    (error) => done(error, false),
+  );
 }
 
 function cut(state: LogState, segment: Segment, endBytes: number, outcome: ScanOutcome, done: Finished) {
@@ -157,7 +185,7 @@ function removeIndexFiles(state: LogState, segment: Segment, done: Finished): vo
  * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
  * everything is as a clean shutdown leaves it.
  */
-export function findEnd(state: LogState, done: (error: LogFailure | null, isWhole: boolean) => void): void {
+export function findEnd(state: LogState, done: LogDone<boolean>): void {
   const segment = state.activeSegment!;
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(null, false);
@@ -199,7 +227,8 @@ export function rebuildEpochs(state: LogState, done: Finished): void {
         if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, batchBaseOffset(bytes, at));
         return true;
       };
-      scanBatches(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), visit, (error) => next(error));
+      const ended = warnIfBroken(state.environment.logger, segment, 'leader epochs', next);
+      scanBatches(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), visit, ended);
     },
     (error) => {
       state.epochs.isDirty = true;

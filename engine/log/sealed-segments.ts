@@ -1,11 +1,11 @@
 /** What tiered storage needs of a log: which segments wait to be copied, and what is copied with each. */
 import { logLimits } from '../base/limits.ts';
-import { scanBatches, scanRequest } from './batch-scanner.ts';
+import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import type { EntryTable } from './entry-table.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadIndexes } from './index-loader.ts';
-import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
+import { closedError, type Finished, type LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
 import { ProducerState } from './producer-state.ts';
@@ -156,9 +156,7 @@ function snapshotAt(state: LogState, offset: number, done: LogDone<Uint8Array | 
     return true;
   };
   const replay = (segment: Segment, next: Finished) =>
-    scanBatches(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), apply, (error, _, outcome) =>
-      next(error ?? (outcome === 'end' ? null : new LogError('corrupt', `${segment.file.path} holds a broken batch`))),
-    );
+    scanOrFail(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), apply, next);
   const keep = (next: Finished) => {
     snapshot = encodeProducerSnapshot(producers.entries(), checksum);
     state.snapshotOffsets = [...new Set([...state.snapshotOffsets, offset])].sort((a, b) => a - b);

@@ -8,7 +8,7 @@ import {
   batchRecordCount,
 } from '../protocol/records/batch-view.ts';
 import { unreadTime } from '../protocol/unread-times.ts';
-import { type BatchVisitor, scanBatches, scanRequest } from './batch-scanner.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
@@ -51,6 +51,6 @@ function scanFrom(state: LogState, segment: Segment, offset: number, visit: Batc
     if (error !== null) return done(error, null);
     if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
     const request = scanRequest(segment, segment.indexes.offsets.positionFor(offset), logLimits.lookupChunkBytes);
-    return scanBatches(state.disk, request, visit, (scanError) => done(scanError, null));
+    return scanOrFail(state.disk, request, visit, (scanError) => done(scanError, null));
   });
 }

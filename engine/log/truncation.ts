@@ -1,13 +1,13 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
-import { scanBatches, scanRequest } from './batch-scanner.ts';
+import { scanBatches, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import { removeSegmentFiles } from './directory-files.ts';
 import type { EntryTable } from './entry-table.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
-import { type Finished, type LogDone, LogError } from './log-error.ts';
+import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import type { Segment } from './segment.ts';
@@ -161,7 +161,7 @@ function findCut(state: LogState, segment: Segment, offset: number, answer: LogD
   const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
   let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;
   let cut: Cut | null = null;
-  scanBatches(
+  scanOrFail(
     state.disk,
     scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
     (bytes, at, _sizeBytes, positionBytes) => {
@@ -172,10 +172,7 @@ function findCut(state: LogState, segment: Segment, offset: number, answer: LogD
       else cut = { positionBytes, baseOffset: batchBaseOffset(bytes, at) };
       return cut === null || keptEndOffset !== offset;
     },
-    (error, endBytes, outcome) => {
-      const isDamaged = outcome === 'corrupt' || outcome === 'torn';
-      done(error ?? (isDamaged ? new LogError('corrupt', `${segment.file.path} at ${endBytes}`) : null), cut);
-    },
+    (error) => done(error, cut),
   );
 }
 

@@ -25,6 +25,7 @@ import {
 } from '../../protocol/records/old-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
 import { CleaningFault } from './cleaning-fault.ts';
+import type { SourceSegment } from './cleaning-request.ts';
 
 /** What a cleaning needs for reading. */
 export interface ReadContext {
@@ -55,14 +56,13 @@ export type WholeBatchVisitor = (
 export async function readBatches(
   context: ReadContext,
   file: DiskFile,
-  sizeBytes: number,
-  fromOffset: number,
+  { baseOffset, endOffset, sizeBytes }: SourceSegment,
   visit: WholeBatchVisitor,
 ): Promise<void> {
   let buffer = new Uint8Array(Math.min(Math.max(context.readBytes, 4 * batchHeaderBytes), Math.max(sizeBytes, 1)));
   const header = new StoredHeader();
   let position = 0;
-  let nextOffset = fromOffset;
+  let nextOffset = baseOffset;
   while (position < sizeBytes) {
     const room = buffer.subarray(0, Math.min(buffer.length, sizeBytes - position));
     const read = await asPromise<number>((done) => context.disk.read(file, position, room, false, done));
@@ -73,7 +73,7 @@ export async function readBatches(
       if (!isInFile) throw corrupt(file, position + at);
       if (at + size > read) break;
       header.open(buffer, at, nextOffset);
-      const isIntact = isIntactStoredBatch(buffer, at, context.checksum) && isInOrder(header, nextOffset);
+      const isIntact = isIntactStoredBatch(buffer, at, context.checksum) && isInOrder(header, nextOffset, endOffset);
       if (!isIntact) throw corrupt(file, position + at);
       const endBytes = position + at + size;
       const goesOn = header.isOld
@@ -104,9 +104,10 @@ function oldCodecOf({ bytes, at }: StoredHeader): CompressionCodec {
   return batchCodec(bytes, at) as CompressionCodec;
 }
 
-function isInOrder({ bytes, at }: StoredHeader, nextOffset: number): boolean {
+/** No checksum covers a base offset, so only the batch before and the segment's end can show that it is wrong. */
+function isInOrder({ bytes, at }: StoredHeader, nextOffset: number, endOffset: number): boolean {
   const isSane = batchOffsetsAreSafe(bytes, at) && batchLastOffsetDelta(bytes, at) >= 0;
-  return isSane && batchBaseOffset(bytes, at) >= nextOffset;
+  return isSane && batchBaseOffset(bytes, at) >= nextOffset && batchLastOffset(bytes, at) < endOffset;
 }
 
 /** The buffer is too small for one batch: makes one for the batch that begins there and lies within the file. */

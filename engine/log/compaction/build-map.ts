@@ -39,7 +39,7 @@ async function readSegment(
   const file = context.disk.file(`${request.directory}/${offsetFileName(segment.baseOffset, fileSuffix.log)}`);
   let hasRoom = true;
   try {
-    await readBatches(context, file, segment.sizeBytes, segment.baseOffset, (bytes, at) => {
+    await readBatches(context, file, segment, (bytes, at) => {
       hasRoom = take(bytes, at);
       return hasRoom;
     });

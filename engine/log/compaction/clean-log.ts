@@ -145,7 +145,7 @@ class Cleaning {
       return true;
     };
     try {
-      await readBatches(this.#context, file, source.sizeBytes, source.baseOffset, (bytes, at, endBytes, oldCodec) => {
+      await readBatches(this.#context, file, source, (bytes, at, endBytes, oldCodec) => {
         const made = filter.filter(bytes, at, isLast && endBytes === source.sizeBytes);
         return made === null ? true : take(made, oldCodec);
       });

@@ -1,9 +1,9 @@
 import type { Disk } from '../../../engine/base/disk.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { RotDisk } from '../../support/worlds/rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { SimulatedStore } from '../../support/worlds/simulated-store.ts';
 import type { ProcessLife } from './process-life.ts';
-import { isChecked, RotDisk } from './rot-disk.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export interface DiskProfile {
@@ -11,6 +11,11 @@ export interface DiskProfile {
   readonly syncMs: number;
   /** What an operation on a replica's log takes besides until `heal`, at most; one in twenty up to twenty times that. */
   readonly replicaMs: number;
+}
+
+/** Batches of the metadata log are checked by whoever reads or is sent them. */
+function isChecked(path: string): boolean {
+  return path.startsWith('__cluster_metadata-0/') && path.endsWith('.log');
 }
 
 function isOfReplica(path: string): boolean {
@@ -60,7 +65,7 @@ export class MachineDisk {
       fault: (operation) => this.#faultOf(operation),
     });
     this.#inUse = disk;
-    return new RotDisk(disk, (into) => this.#rot(into));
+    return new RotDisk(disk, (into, path) => this.#rot(into, path));
   }
 
   /** For what happens before the simulation begins: at once, and durable. */
@@ -126,8 +131,8 @@ export class MachineDisk {
     return null;
   }
 
-  #rot(into: Uint8Array): void {
-    if (this.rotDue === 0 || into.length === 0) return;
+  #rot(into: Uint8Array, path: string): void {
+    if (this.rotDue === 0 || into.length === 0 || !isChecked(path)) return;
     this.rotDue--;
     this.#hit('bit flip');
     const at = this.#random.below(into.length);

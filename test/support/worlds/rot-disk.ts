@@ -1,16 +1,14 @@
 import type { Disk, DiskFile, Done } from '../../../engine/base/disk.ts';
-import { type ForwardedOperation, ForwardingDisk } from '../../support/worlds/forwarding-disk.ts';
+import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 
-/** Batches of the metadata log are checked by whoever reads or is sent them. */
-export function isChecked(path: string): boolean {
-  return path.startsWith('__cluster_metadata-0/') && path.endsWith('.log');
-}
+/** May change the bytes that were read at `positionBytes` of the file `path`. */
+type Rot = (bytes: Uint8Array, path: string, positionBytes: number) => void;
 
 /** A disk whose reads may not give what was written. */
 export class RotDisk extends ForwardingDisk {
-  readonly #rot: (into: Uint8Array) => void;
+  readonly #rot: Rot;
 
-  constructor(inner: Disk, rot: (into: Uint8Array) => void) {
+  constructor(inner: Disk, rot: Rot) {
     super(inner);
     this.#rot = rot;
   }
@@ -21,7 +19,7 @@ export class RotDisk extends ForwardingDisk {
 
   override read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     this.inner.read(file, positionBytes, into, recent, (error, read) => {
-      if (error === null && isChecked(file.path)) this.#rot(into.subarray(0, read));
+      if (error === null) this.#rot(into.subarray(0, read), file.path, positionBytes);
       done(error, read);
     });
   }

@@ -1,5 +1,6 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { InitProducerIdRequest } from '../../protocol/generated/init-producer-id-request.js';
+import { isWritable } from '../../protocol/utf8.ts';
 import { callWithProducerIds, fencedFor } from '../ask-transactions.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { BrokerServices } from '../services.ts';
@@ -37,7 +38,7 @@ function refusal(request: InitProducerIdRequest, services: BrokerServices): numb
   const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;
   if ((producerId === none.id) !== (producerEpoch === none.epoch)) return errorCode.INVALID_REQUEST;
   if (transactionalId === null) return 0;
-  if (transactionalId === '') return errorCode.INVALID_REQUEST;
+  if (transactionalId === '' || !isWritable(transactionalId)) return errorCode.INVALID_REQUEST;
   const mostMs = services.config().values.number('transaction.max.timeout.ms');
   return transactionTimeoutMs <= 0 || transactionTimeoutMs > mostMs ? errorCode.INVALID_TRANSACTION_TIMEOUT : 0;
 }

@@ -4,6 +4,7 @@ import type { TransactionQuestion } from '#engine/broker/transaction-questions.t
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
+import { Writer } from '#engine/protocol/writer.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 async function init(broker: FakeBroker, version: number, message: object) {
@@ -53,6 +54,18 @@ test('a transactional id is checked, and its coordinator asked, with an unused p
     calls.map((call) => 'freshProducerId' in call && call.freshProducerId),
     [null, 0n],
   );
+});
+
+test('a transactional id that grows too long for a record when it is decoded is invalid', async () => {
+  const broker = new FakeBroker();
+  const noUtf8 = new Uint8Array(12_000).fill(0xff);
+  const body = new Writer();
+  body.int16(noUtf8.length);
+  body.raw(noUtf8);
+  body.int32(1000);
+  const exchange = await broker.sendRaw(apiKey.InitProducerId, 0, body.toBytes());
+  const answer = (await broker.decode(apiKey.InitProducerId, 0, exchange)) as InitProducerIdResponse;
+  assert.equal(answer.errorCode, errorCode.INVALID_REQUEST);
 });
 
 test('a transactional id that another broker coordinates is sent there', async () => {

@@ -54,6 +54,7 @@ function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbe
   const { request } = call;
   const settings = settingsOf(context, group.id);
   const [isNew, wasEmpty] = [group.topology === null, group.members.size === 0];
+  const isRestart = request.memberEpoch === 0 && group.memberOfInstance(request.instanceId ?? '') !== undefined;
   const before = findMember(context, served, request, settings.maxSize);
   if (isRefusal(before)) return before;
   const memberCause = updateMember(served, before, call);
@@ -70,7 +71,10 @@ function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbe
   if (isRefusal(member)) return member;
   keepSession(context, served, member.id, settings);
   if (request.shutdownApplication) served.shutdownBy ??= member.id;
-  return answerOf(context, served, call, { before, member, settings, view, delay, isNew });
+  const reply = answerOf(context, served, call, { before, member, settings, view, delay, isNew });
+  // A static member that is alone never leaves its group empty, so each of its starts would be told to shut down.
+  if (isRestart && group.members.size === 1) served.shutdownBy = null;
+  return reply;
 }
 
 /** Records what the member says about itself. Returns the cause for a new epoch, if that is one. */

@@ -154,6 +154,16 @@ test('a request to shut down reaches all members, and ends with the last of them
   assert.deepEqual(codes(world.beat(world.thread('c'))), []);
 });
 
+test('a request to shut down ends when the only member, a static one, has restarted and heard it', () => {
+  const world = new StreamsWorld();
+  const [a, b, c] = ['a', 'b', 'c'].map((id) => world.thread(id, 'instance'));
+  world.rounds(a!);
+  world.beat(a!, { memberEpoch: -2, shutdownApplication: true });
+  assert.deepEqual(codes(world.beat(b!)), [statusCode.shutdownApplication]);
+  world.beat(b!, { memberEpoch: -2 });
+  assert.deepEqual(codes(world.beat(c!)), []);
+});
+
 test('a group without members expires with its offsets', () => {
   const world = new StreamsWorld();
   const a = world.thread('a');

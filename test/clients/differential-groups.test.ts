@@ -10,10 +10,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { GroupTopic } from '#engine/groups/consumer/group-topics.ts';
 import { metadataHash } from '#engine/groups/consumer/metadata-hash.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { useBothBrokers } from '../support/apache/both-brokers.ts';
 import { awaitCoordinator, Listener, type Told } from '../support/apache/group-listener.ts';
+import { comesBefore } from '../support/apache/java-order.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { consumerCourseStories } from './consumer-course-stories.ts';
@@ -60,14 +62,25 @@ async function populate(port: number): Promise<Map<string, string>> {
   const client = await TestConnection.connect(port);
   const names = ['a', 'b'];
   const wanted = names.map((name) => ({ name, numPartitions: 3, replicationFactor: 1 }));
-  await client.call(apiKey.CreateTopics, 7, { topics: wanted, timeoutMs: 30_000 });
+  let ids: Map<string, string>;
+  for (;;) {
+    const made = (await client.call(apiKey.CreateTopics, 7, {
+      topics: wanted,
+      timeoutMs: 30_000,
+    })) as CreateTopicsResponse;
+    ids = new Map(made.topics.map(({ name, topicId }) => [name, topicId]));
+    if (comesBefore(ids.get('a')!, ids.get('b')!)) break;
+    await client.call(apiKey.DeleteTopics, 5, { topicNames: names, timeoutMs: 30_000 });
+  }
   for (;;) {
     const request = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false };
     const { topics } = (await client.call(apiKey.Metadata, 12, request)) as MetadataResponse;
-    const led = topics.every(({ partitions }) => partitions.length > 0 && partitions.every((p) => p.errorCode === 0));
+    const led = topics.every(
+      ({ name, topicId, partitions }) =>
+        topicId === ids.get(name!) && partitions.length > 0 && partitions.every((p) => p.errorCode === 0),
+    );
     if (led) {
       client.close();
-      const ids = new Map(topics.map(({ name, topicId }) => [name ?? '', topicId]));
       const listener = new Listener(port, ids);
       await awaitCoordinator(listener);
       listener.close();

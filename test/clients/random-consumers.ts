@@ -2,6 +2,7 @@
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
+import { idAtPlace, tablePlaces } from '../support/apache/java-order.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { described, Member } from './consumer-group-stories.ts';
 
@@ -11,7 +12,6 @@ type Partitions = readonly { readonly topicId: string; readonly partitions: read
 interface Place {
   readonly instanceId: string | null;
   member: Member | null;
-  lives: number;
   /** The partitions that it was told last, and those that it has told to have. */
   told: Partitions;
 }
@@ -24,12 +24,13 @@ export class RandomCourse {
   private readonly group: string;
   private readonly places: readonly Place[];
   private steps = 0;
+  private joins = 0;
 
   constructor(node: Listener, seed: number) {
     this.random = new SeededRandom(seed);
     this.node = node;
     this.group = `consumers of seed ${seed}`;
-    this.places = [null, null, 'i'].map((instanceId) => ({ instanceId, member: null, lives: 0, told: [] }));
+    this.places = [null, null, 'i'].map((instanceId) => ({ instanceId, member: null, told: [] }));
   }
 
   async run(steps: number): Promise<void> {
@@ -59,8 +60,10 @@ export class RandomCourse {
   }
 
   private async join(label: string, place: Place, topics: readonly string[]): Promise<void> {
-    place.lives += 1;
-    place.member = new Member(this.node, this.group, `${this.places.indexOf(place)}-${place.lives}`);
+    // A further member would have no place behind the others.
+    if (this.joins === tablePlaces) return;
+    const id = idAtPlace(`${this.places.indexOf(place)}-${this.joins}`, this.joins++);
+    place.member = new Member(this.node, this.group, id);
     place.told = [];
     const all = { memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: topics, topicPartitions: [] };
     await this.beat(label, place, all);

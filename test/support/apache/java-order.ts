@@ -1,0 +1,30 @@
+/**
+ * Apache Kafka's assignors break ties by the order of Java's hash tables, ours by the order in which members joined and
+ * by the names of topics. With ids that are chosen here, both orders are the same.
+ */
+import { uuidToBytes } from '#engine/protocol/uuid.ts';
+
+/** The places of a small hash table. */
+export const tablePlaces = 16;
+
+const placeOf = (hash: number): number => (hash ^ (hash >>> 16)) & (tablePlaces - 1);
+
+/** `name` with an ending that gives it this place in the table. */
+export function idAtPlace(name: string, place: number): string {
+  for (let ending = 0; ; ending++) {
+    const id = `${name}.${ending}`;
+    const hash = [...id].reduce((sum, letter) => (Math.imul(sum, 31) + letter.charCodeAt(0)) | 0, 0);
+    if (placeOf(hash) === place) return id;
+  }
+}
+
+/** Whether topic id `one` comes before `other`, both in the table and when they are sorted. */
+export function comesBefore(one: string, other: string): boolean {
+  const [a, b] = [one, other].map((id) => {
+    const bytes = Buffer.alloc(16);
+    uuidToBytes(id, bytes, 0);
+    const hash = [0, 4, 8, 12].reduce((sum, at) => sum ^ bytes.readInt32BE(at), 0);
+    return { place: placeOf(hash), high: bytes.readBigInt64BE() };
+  });
+  return a!.place < b!.place && a!.high < b!.high;
+}

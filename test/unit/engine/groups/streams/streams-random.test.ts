@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inRole } from '#engine/groups/streams/tasks.ts';
+import { inRole, type StreamsTask, type Tasks } from '#engine/groups/streams/tasks.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { StreamsThread } from '../../../../support/clients/streams-threads.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
@@ -24,6 +24,11 @@ class Run {
   /** With the time of the last heartbeat that was answered. */
   private readonly threads = new Map<StreamsThread, number>();
   private readonly asking = new Set<StreamsThread>();
+  /**
+   * Copies among a thread's tasks that it was told to make active. As in Apache Kafka, the coordinator takes such a task
+   * back without waiting if the thread still names it as a copy.
+   */
+  private readonly promoted = new WeakMap<Tasks, Set<StreamsTask>>();
   private ids = 0;
 
   constructor(seed: number) {
@@ -78,16 +83,23 @@ class Run {
         if (!this.threads.has(thread)) return;
         if (response.errorCode === undefined) {
           thread.hear(response);
+          this.notePromotions(thread);
           this.threads.set(thread, sentMs);
         } else if (fencing.includes(response.errorCode)) thread.loseAll();
       },
     );
   }
 
+  private notePromotions({ tasks, told }: StreamsThread): void {
+    const copies = inRole(told, 'active').filter((task) => (tasks.get(task) ?? 'active') !== 'active');
+    this.promoted.set(tasks, new Set([...(this.promoted.get(tasks) ?? []), ...copies]));
+  }
+
   private check(): void {
     const places = new Set<string>();
     for (const [{ tasks, settings }, heardMs] of this.threads) {
       for (const [task, role] of this.world.nowMs < heardMs + sessionMs ? tasks : []) {
+        if (this.promoted.get(tasks)?.has(task)) continue;
         for (const place of [`${task} on ${settings.processId}`, ...(role === 'active' ? [task] : [])]) {
           assert.ok(!places.has(place), `${place} runs twice`);
           places.add(place);

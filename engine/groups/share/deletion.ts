@@ -51,8 +51,10 @@ export function deleteShareGroup(context: GroupContext, served: ServedShareGroup
   const { group } = served;
   const deleteGroup = (): void => {
     const { initializing, initialized } = group.head.partitions;
+    // Another request has deleted the group, and its id may be that of a new one with offsets.
+    if (context.batched.get(group.id) !== served) done(errorCode.GROUP_ID_NOT_FOUND);
     // A member may have come and gone meanwhile, and left state behind.
-    if (initializing.size + initialized.size > 0) deleteShareGroup(context, served, done);
+    else if (initializing.size + initialized.size > 0) deleteShareGroup(context, served, done);
     else deleteBatchedGroup(context, served, done);
   };
   decide(context, served, {

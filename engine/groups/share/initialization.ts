@@ -53,11 +53,14 @@ export function initializeSubscribed(
 export function initialize(
   context: GroupContext,
   served: ServedShareGroup,
-  topics: readonly TopicSet[],
+  wanted: readonly TopicSet[],
   startOffsetOf: (key: Parameters<StartOf>[0]) => number,
   done?: (failures: StateFailures, code: number) => void,
 ): () => void {
   const { id, head } = served.group;
+  const topics = wanted.map((topic) => {
+    return { ...topic, series: head.partitions.initializing.get(topic.topicId)?.series ?? Symbol() };
+  });
   const initializing = withPartitions(head.partitions.initializing, topics);
   served.record('partitions', {
     ...head.partitions,
@@ -88,21 +91,22 @@ export function initialize(
 /** Partitions whose deletion has begun meanwhile do not count. With `triesAgain`, failed ones stay recorded as asked for. */
 function writeResult(
   served: ServedShareGroup,
-  topics: readonly TopicSet[],
+  asked: readonly TopicSet[],
   failures: StateFailures,
   triesAgain: boolean,
 ): void {
   const { partitions: before } = served.group.head;
+  const topics = asked.filter(({ topicId, series }) => before.initializing.get(topicId)?.series === series);
   const ready = topics.flatMap((topic) => {
     const wanted = new Set(before.initializing.get(topic.topicId)?.partitions);
     const failed = failures.get(topic.topicId);
     // If some partitions of a new topic counted, the others would be taken for added ones in the next try.
     if (triesAgain && failed !== undefined) return [];
     const partitions = topic.partitions.filter((partition) => wanted.has(partition) && failed?.has(partition) !== true);
-    return partitions.length === 0 ? [] : [{ ...topic, partitions }];
+    return partitions.length === 0 ? [] : [{ topicId: topic.topicId, topicName: topic.topicName, partitions }];
   });
   const ended = triesAgain ? ready : topics;
-  if (!ended.some(({ topicId }) => before.initializing.has(topicId))) return;
+  if (ended.length === 0) return;
   const initializing = withoutPartitions(before.initializing, ended);
   served.record('partitions', { ...before, initializing, initialized: withPartitions(before.initialized, ready) });
 }

@@ -3,6 +3,8 @@ export interface TopicSet {
   readonly topicName: string;
   /** Without repetition. */
   readonly partitions: readonly number[];
+  /** Not recorded. It stays the same while a topic is being initialised, and is another one after a deletion. */
+  readonly series?: symbol;
 }
 
 /** By topic id. */

@@ -106,6 +106,20 @@ test('a group stays until its state is deleted, and a second request finishes th
   assert.deepEqual([host.states.size, host.load().batched.size], [0, 0]);
 });
 
+test('state that was made before a deletion does not count for a request after it', () => {
+  const host = hostWithTopic();
+  host.ask(beat('m', 0, ['a']), false);
+  host.ask(beat('m', -1), false);
+  host.ask(deleteGroup(), false);
+  host.ask(beat('m', 0, ['a']), false);
+  host.endJob();
+  host.settle(false);
+  assert.deepEqual(partitionsOf(host, 'm', false), []);
+  host.settle();
+  assert.deepEqual(partitionsOf(host, 'm'), [0, 1]);
+  assert.deepEqual([...host.states.keys()], ['a-0', 'a-1']);
+});
+
 test('a topic that was deleted while the group had no coordinator is forgotten', () => {
   const host = hostWithTopic();
   host.ask(alter('a', [0], 5n));

@@ -146,7 +146,15 @@ export class Course implements TransactionWorld {
   }
 
   coordinatorTerm(transactionalId: string): number {
-    return this.#find(transactionTopic, partitionOfGroup(transactionalId, this.setup.groupPartitions)).leaderEpoch;
+    return this.#partitionOf(transactionalId).leaderEpoch;
+  }
+
+  isDeposed(transactionalId: string, nodeId: number): boolean {
+    return this.#partitionOf(transactionalId).leader !== nodeId;
+  }
+
+  #partitionOf(transactionalId: string) {
+    return this.#find(transactionTopic, partitionOfGroup(transactionalId, this.setup.groupPartitions));
   }
 
   moveLeader(topic: string, index: number): void {

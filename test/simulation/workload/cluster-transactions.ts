@@ -44,6 +44,7 @@ export function transactionWorldOf(cluster: Cluster, client: AdminClient): Trans
     processDied: (life) => network.processDied(life),
     prepare,
     coordinatorTerm: () => -1,
+    isDeposed: () => false,
     moveLeader: (topic, partition) => moves?.act(topic, partition),
   };
 }

@@ -89,6 +89,11 @@ export class TransactionClient {
     this.#group = group;
   }
 
+  /** The node that it asks about its transactions. */
+  get coordinator(): number {
+    return this.#coordinator;
+  }
+
   get #identity() {
     const { transactionalId } = this.#options;
     return { transactionalId, producerId: this.producerId, producerEpoch: this.epoch };

@@ -84,6 +84,7 @@ const streamsGroupProperties = {
   'group.streams.heartbeat.interval.ms': '500',
   'group.streams.min.session.timeout.ms': '10000',
   'group.streams.session.timeout.ms': '10000',
+  'group.streams.task.offset.interval.ms': '15000',
   'group.streams.acceptable.recovery.lag': '50',
   'group.streams.topology.description.plugin.class': 'built-in',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
@@ -114,11 +115,16 @@ test('in a streams group a store warms up on a second instance, and words are co
     await awaitThat(async () => isCounted(await countsIn(client)));
     assert.deepEqual(await countsIn(client), new Map(letters.map((letter) => [letter, written])));
   };
-  const shared = () =>
-    awaitThat(async () => {
+  const shared = async (): Promise<void> => {
+    let seen = '';
+    await awaitThat(async () => {
       const { groupState, members } = await describeStreamsGroup(client, 'word-count');
-      return groupState === 'Stable' && members.map(({ assignment }) => assignment.activeTasks.length).join() === '2,2';
-    });
+      const assignments = members.map(({ assignment }) => assignment);
+      seen = JSON.stringify([groupState, assignments]);
+      const counts = assignments.map(({ activeTasks }) => activeTasks.flatMap(({ partitions }) => partitions).length);
+      return groupState === 'Stable' && counts.join() === '2,2';
+    }).catch((cause) => assert.fail(new Error(`the tasks are not shared: ${seen}`, { cause })));
+  };
   await write();
   await counted();
   running.push(instances[1]!.start());
@@ -136,6 +142,13 @@ test('in a streams group a store warms up on a second instance, and words are co
     if (isLongRun) running[index] = instances[index]!.start();
     await counted();
     if (isLongRun) await shared();
+  }
+  if (isLongRun) {
+    // An instance comes back with a store that is complete, and nothing is written that would tell it so.
+    running[1]!.kill('SIGKILL');
+    await until(async () => (await describeStreamsGroup(client, 'word-count')).members.length === 1);
+    running[1] = instances[1]!.start();
+    await shared();
   }
   for (const child of running) child.kill('SIGKILL');
 });

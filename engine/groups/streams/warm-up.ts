@@ -26,6 +26,8 @@ interface Progress {
   leastLag: bigint | null;
   /** When the lag last shrank. */
   atMs: number;
+  /** The offset that the copy has reported last, and since when. */
+  place: { readonly offset: bigint; readonly sinceMs: number } | null;
 }
 
 interface Move {
@@ -56,7 +58,7 @@ export class Stage {
       const known = last?.progress.get(task);
       if (known?.processId === to.processId) this.progress.set(task, known);
       const isWarm = processes.get(to.processId)!.some((thread) => this.isWarm(thread, task, facts));
-      return !isWarm && !this.isOverdue(task, facts) && facts.isLarge(task);
+      return !isWarm && !this.isOverdue(task, facts) && !this.isAtRest(task, facts) && facts.isLarge(task);
     });
     // Copies that have begun keep their places.
     const hasBegun = ({ task, to }: Move): number => Number(group.isOnProcess(task, 'warmup', to.processId));
@@ -67,7 +69,7 @@ export class Stage {
       if (place < this.warmupReplicas) {
         this.edit(to.id).set(task, 'warmup');
         if (!this.progress.has(task))
-          this.progress.set(task, { processId: to.processId, leastLag: null, atMs: facts.nowMs });
+          this.progress.set(task, { processId: to.processId, leastLag: null, atMs: facts.nowMs, place: null });
       } else {
         this.progress.delete(task);
         if (to.assigned.get(task) === 'standby') this.edit(to.id).set(task, 'standby');
@@ -99,6 +101,10 @@ export class Stage {
         progress.leastLag = lag;
         progress.atMs = facts.nowMs;
       }
+      const offset = this.group.reportOf(member.id).offsets.get(task) ?? unknownOffset;
+      if (offset !== progress.place?.offset)
+        progress.place = offset === unknownOffset ? null : { offset, sinceMs: facts.nowMs };
+      if (this.isAtRest(task, facts)) return `task ${task} has nothing more to copy`;
       if (this.isOverdue(task, facts) || !this.group.reportOf(member.id).canWarmUp)
         return `task ${task} does not warm up`;
     }
@@ -120,6 +126,15 @@ export class Stage {
   private isWarm(member: StreamsMember, task: StreamsTask, { settings }: StageFacts): boolean {
     const lag = this.lagOf(member, task);
     return lag !== null && lag <= settings.acceptableRecoveryLag;
+  }
+
+  /**
+   * Kafka Streams learns the end of a changelog only with its records. So a copy that was complete on its disk never
+   * knows its lag while the changelog is idle. A copy that is behind has another offset in each report.
+   */
+  private isAtRest(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
+    const { leastLag, place } = this.progress.get(task) ?? {};
+    return leastLag === null && nowMs - (place?.sinceMs ?? nowMs) >= 2 * settings.taskOffsetIntervalMs;
   }
 
   private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {

@@ -74,6 +74,20 @@ test('a task waits while its lag shrinks, and moves after ten minutes without pr
   assert.equal(shown(b), '0_2 0_3 0_4 0_5');
 });
 
+test('a copy that does not know its lag is complete when its offset has stood still for two reports', () => {
+  const { world, a, b } = scaledOut();
+  world.rounds(b, a);
+  const at = (offset: bigint) => [{ subtopologyId: '0', partition: 2, offset }];
+  const halfMinute = (offset: bigint): string => {
+    world.pass(30_000);
+    world.beat(b, { taskOffsets: at(offset), taskEndOffsets: at(2n ** 63n - 1n) });
+    world.rounds(a, b);
+    return shown(b);
+  };
+  for (const offset of [1n, 1n, 2n, 2n, 3n, 3n, 3n, 3n]) assert.equal(halfMinute(offset), 'warmup:0_2 warmup:0_3');
+  assert.equal(halfMinute(3n), '0_2 warmup:0_3 warmup:0_4');
+});
+
 test('an end offset that the client does not know is no sign of a warm copy', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);

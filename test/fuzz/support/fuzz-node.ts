@@ -17,6 +17,7 @@ import type { PublisherMessage } from '#engine/metadata/delta.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { Reader } from '#engine/protocol/reader.ts';
+import { shareStateTopic } from '#engine/protocol/share-state.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
 import type { RaftDriver } from '#engine/quorum/raft-driver.ts';
@@ -249,7 +250,12 @@ export class FuzzNode {
       assignments: [],
       configs: [] as object[],
     });
-    const topics = [...poolTopics.map(topic), { ...topic(steadyTopic), configs }, topic(offsetsTopic)];
+    const topics = [
+      ...poolTopics.map(topic),
+      { ...topic(steadyTopic), configs },
+      topic(offsetsTopic),
+      topic(shareStateTopic),
+    ];
     await node.decide(19, 7, { topics, timeoutMs: 1000, validateOnly: false });
     node.refreshKnown();
     return node;

@@ -364,6 +364,8 @@ function mayBeRefused(sent: readonly Sent[]): boolean {
 function mayWaitLong({ api, read }: Sent): boolean {
   const key = api?.row.key;
   if (key === apiKey.JoinGroup || key === apiKey.SyncGroup) return true;
+  // Each group waits 30 s for its share coordinator if an earlier request has unregistered the broker.
+  if (key === apiKey.DescribeShareGroupOffsets) return true;
   return ((read?.message as { maxWaitMs?: number } | undefined)?.maxWaitMs ?? 0) > longestWaitMs;
 }
 

@@ -245,8 +245,10 @@ export class TransactionMachine implements Machine {
       }
       case 'addPartitions':
         return decideAddPartitions(transaction, call, partitionsOf(call.topics), call.clientVersion, wallMs);
-      case 'endTransaction':
-        return decideEnd(transaction, call, call.freshProducerId, wallMs);
+      case 'endTransaction': {
+        const request = { ...call, clusterVersion: this.config().clusterVersion };
+        return decideEnd(transaction, request, call.freshProducerId, wallMs);
+      }
     }
   }
 

@@ -127,6 +127,8 @@ export function verifyPartition(
 export interface EndRequest extends ProducerClaim {
   readonly isCommit: boolean;
   readonly clientVersion: number;
+  /** The feature `transaction.version`. Below 2, the records do not tell for sure which version ended a transaction. */
+  readonly clusterVersion: number;
 }
 
 export function decideEnd(
@@ -171,7 +173,9 @@ function decideEndWithEpochs(
     return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
   const isCurrent = transaction.epoch === epoch;
   const isComplete = state === 'CompleteCommit' || state === 'CompleteAbort';
-  if (!isCurrent && !(isComplete && isRepeated)) return refuse(errorCode.PRODUCER_FENCED);
+  // An end by a client of an older version raised no epoch. So that client has the epoch, and has fenced this one.
+  const isOfOther = transaction.clientVersion < versionWithEpochs && request.clusterVersion >= versionWithEpochs;
+  if (!isCurrent && !(isComplete && isRepeated && !isOfOther)) return refuse(errorCode.PRODUCER_FENCED);
   if (isRepeated) {
     const code = codeOfRepeated(transaction, isCommit);
     if (code !== errorCode.NONE || transaction.epoch < maxEpoch) return refuse(code);

@@ -77,7 +77,20 @@ test('the coordinator answers and records what that of Apache Kafka does', async
     }),
   );
   assert.deepEqual(actual, expected);
+  const toldToFenced = await Promise.all([ours, theirs].map(({ bootstrap }) => commitOfFenced(bootstrap)));
+  assert.deepEqual(toldToFenced, [errorCode.PRODUCER_FENCED, 0], 'the difference that docs/compatibility.md names');
 });
+
+/** What a fenced producer is told after its successor has committed in the older protocol. */
+async function commitOfFenced(bootstrap: string): Promise<number> {
+  await using client = await connect({ bootstrap });
+  const producer = new RawProducer(client, 'replaced by an older one', topic);
+  const [first, second] = [await producer.init(), await producer.init()];
+  await producer.add(second, [0]);
+  await producer.end(second, true, 4);
+  await until(async () => (await producer.state()) === 'CompleteCommit');
+  return (await producer.end(first, true)).errorCode;
+}
 
 async function count(client: Client, name: string, isolation: 'read_committed' | 'read_uncommitted'): Promise<number> {
   const { partitions } = await client.admin.topic(name);

@@ -118,6 +118,20 @@ test('a second client with the id ends the open transaction of the first, which 
   assert.equal(add(host, second), 0);
 });
 
+test('a fenced client does not get the epoch of a successor that speaks the older protocol', () => {
+  for (const isCommit of [true, false]) {
+    const host = new TransactionHost();
+    const first = begun(host, 'a');
+    const second = begun(host, 'a');
+    assert.equal(second.epoch, first.epoch + 1);
+    add(host, second, 0);
+    assert.equal(end(host, second, isCommit, 0)?.errorCode, 0);
+    assert.equal(end(host, first, isCommit)?.errorCode, errorCode.PRODUCER_FENCED);
+    host.start();
+    assert.equal(end(host, first, isCommit)?.errorCode, errorCode.PRODUCER_FENCED, 'at the next coordinator');
+  }
+});
+
 test('requests that come while a transaction is being ended wait for its end, but not for long', () => {
   const host = new TransactionHost();
   host.writesMarkers = false;

@@ -119,6 +119,8 @@ class RandomClient {
   private readonly identities: Identity[] = [];
   /** Producer ids in the order in which answers named them: two clusters give out different ones. */
   private readonly producerIds: bigint[] = [];
+  /** Identities that have ended a transaction in the older protocol. */
+  private readonly keptEpochs = new Set<string>();
 
   constructor(producer: RawProducer, random: SeededRandom) {
     this.producer = producer;
@@ -169,10 +171,18 @@ class RandomClient {
           codes(await producer.addAsBroker(identity, partitions, true, 4 + random.below(2))),
         ];
       case 8:
+        this.keptEpochs.add(this.name(identity));
         return [`${end} without epochs`, await producer.end(identity, isCommit, 4)];
       default:
+        // Apache Kafka takes this for a repeated request, and we refuse it on purpose.
+        if (this.mayHaveOlderSuccessor(identity)) return ['nothing', { errorCode: 0 }];
         return [end, await producer.end(identity, isCommit)];
     }
+  }
+
+  private mayHaveOlderSuccessor({ producerId, producerEpoch }: Identity): boolean {
+    const successor = this.name({ producerId, producerEpoch: producerEpoch + 1 });
+    return this.keptEpochs.has(successor) && successor === this.name(this.identities.at(-1)!);
   }
 
   private told({ errorCode, producerId = -1n, producerEpoch = -1 }: Answer): string {

@@ -120,6 +120,15 @@ test('state that was made before a deletion does not count for a request after i
   assert.deepEqual([...host.states.keys()], ['a-0', 'a-1']);
 });
 
+test('a deletion that another one has overtaken finds no group', () => {
+  const host = hostWithTopic();
+  host.ask(alter('a', [0], 5n));
+  const codes: unknown[] = [];
+  for (const request of [deleteGroup(), deleteGroup()]) host.send(request, ([result]) => codes.push(result.errorCode));
+  host.settle();
+  assert.deepEqual(codes, [0, errorCode.GROUP_ID_NOT_FOUND]);
+});
+
 test('a topic that was deleted while the group had no coordinator is forgotten', () => {
   const host = hostWithTopic();
   host.ask(alter('a', [0], 5n));

@@ -56,7 +56,13 @@ test('what lies in a directory that fails is led by others at once; with the las
 
   const leave = async (partition: number): Promise<void> => {
     await leads(sound, partition);
-    assert.equal((await atSound.produce(topic, partition)).errorCode, 0);
+    // The shard that answered Metadata may know the new leader before the shard that has the partition.
+    let code = 0;
+    await until(async () => {
+      code = (await atSound.produce(topic, partition)).errorCode;
+      return code !== errorCode.NOT_LEADER_OR_FOLLOWER;
+    });
+    assert.equal(code, 0);
   };
   setFault(directoryOf(0), 'write', true);
   assert.equal((await atBroken.produce(topic, 0)).errorCode, errorCode.KAFKA_STORAGE_ERROR);

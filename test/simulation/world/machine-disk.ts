@@ -13,7 +13,7 @@ export interface DiskProfile {
   readonly replicaMs: number;
 }
 
-/** Batches of the metadata log are checked by whoever reads or is sent them. */
+/** A node checks each batch of the metadata log that it reads or receives. */
 function isChecked(path: string): boolean {
   return path.startsWith('__cluster_metadata-0/') && path.endsWith('.log');
 }

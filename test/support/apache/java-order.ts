@@ -2,6 +2,7 @@
  * Apache Kafka's assignors break ties by the order of Java's hash tables, ours by the order in which members joined and
  * by the names of topics. With ids that are chosen here, both orders are the same.
  */
+import { javaHash } from '#engine/protocol/group-partition.ts';
 import { uuidToBytes } from '#engine/protocol/uuid.ts';
 
 /** The places of a small hash table. */
@@ -13,8 +14,7 @@ const placeOf = (hash: number): number => (hash ^ (hash >>> 16)) & (tablePlaces 
 export function idAtPlace(name: string, place: number): string {
   for (let ending = 0; ; ending++) {
     const id = `${name}.${ending}`;
-    const hash = [...id].reduce((sum, letter) => (Math.imul(sum, 31) + letter.charCodeAt(0)) | 0, 0);
-    if (placeOf(hash) === place) return id;
+    if (placeOf(javaHash(id)) === place) return id;
   }
 }
 

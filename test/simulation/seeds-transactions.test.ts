@@ -1,9 +1,15 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertSeedsHold } from './assert-seeds-hold.ts';
-import { range } from './run-seeds.ts';
+import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
 test('transactions are atomic, read once and always end, whatever fails: seeds 301 to 2000', (t) =>
   assertSeedsHold(t, range(301, 2_000), { withTransactions: true }));
 
 test('the same holds on whole brokers: seeds 11 to 40', (t) =>
   assertSeedsHold(t, range(11, 40), { withData: true, withTransactions: true }));
+
+test('a coordinator that has not heard of its successor may refuse a producer, also if it was chosen again', async () => {
+  const { failures } = await runSeeds([560_583, 724_067], () => {}, { withTransactions: true });
+  assert.deepEqual(failures.map(describeFailure), []);
+});

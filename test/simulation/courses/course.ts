@@ -150,7 +150,9 @@ export class Course implements TransactionWorld {
   }
 
   isDeposed(transactionalId: string, nodeId: number): boolean {
-    return this.#partitionOf(transactionalId).leader !== nodeId;
+    const { row, leaderEpoch } = this.#partitionOf(transactionalId);
+    const believed = this.#nodes.get(nodeId)!.epochOf(row);
+    return believed >= 0 && believed < leaderEpoch;
   }
 
   #partitionOf(transactionalId: string) {

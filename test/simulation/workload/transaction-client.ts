@@ -71,6 +71,8 @@ const produceTimeoutMs = 2_000;
 export class TransactionClient {
   producerId = -1n;
   epoch = -1;
+  /** Its last request to a coordinator went to one that had not heard of its successor. */
+  hasAskedDeposed = false;
   readonly connections: ClientWays['connections'];
   readonly #leaders: ClientWays['leaders'];
   readonly #options: TransactionClientOptions;
@@ -87,11 +89,6 @@ export class TransactionClient {
     this.connections = connections;
     this.#leaders = leaders;
     this.#group = group;
-  }
-
-  /** The node that it asks about its transactions. */
-  get coordinator(): number {
-    return this.#coordinator;
   }
 
   get #identity() {
@@ -231,6 +228,8 @@ export class TransactionClient {
 
   async #ask<Response>(key: number, version: number, message: object): Promise<Response | null> {
     if (this.#coordinator < 0) return null;
+    const { surroundings, transactionalId } = this.#options;
+    this.hasAskedDeposed = surroundings.isDeposed(transactionalId, this.#coordinator);
     return this.connections.send<Response>(this.#coordinator, key, version, message);
   }
 

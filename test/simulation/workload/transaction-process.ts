@@ -111,10 +111,10 @@ export class TransactionProcess {
 
   /** Call this if its transaction cannot have timed out, or if that does not matter. */
   #assertFencedByOthers(what: string): void {
-    const { surroundings, transactionalId, clientId, isOnlyOne } = this.options;
+    const { clientId, isOnlyOne } = this.options;
     if (!this.#isCertain || !isOnlyOne()) return;
     // A coordinator that has not heard of its successor refuses the identities that this one gave, as Apache Kafka's does.
-    if (surroundings.isDeposed(transactionalId, this.#client.coordinator)) return;
+    if (this.#client.hasAskedDeposed) return;
     throw new InvariantViolated('a producer is fenced only by another one', `${clientId} ${what} and is fenced`);
   }
 

@@ -30,7 +30,7 @@ export interface TransactionWorld {
   prepare(transactionalId: string): Promise<boolean>;
   /** The term of the coordinator that has this id; -1 if that is not known. */
   coordinatorTerm(transactionalId: string): number;
-  /** Whether another node is known to coordinate this id. */
+  /** Whether a node is known to coordinate this id in a term that is over. */
   isDeposed(transactionalId: string, nodeId: number): boolean;
   /** Moves the leadership of a partition to another node. */
   moveLeader(topic: string, partition: number): void;

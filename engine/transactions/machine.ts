@@ -245,10 +245,8 @@ export class TransactionMachine implements Machine {
       }
       case 'addPartitions':
         return decideAddPartitions(transaction, call, partitionsOf(call.topics), call.clientVersion, wallMs);
-      case 'endTransaction': {
-        const request = { ...call, clusterVersion: this.config().clusterVersion };
-        return decideEnd(transaction, request, call.freshProducerId, wallMs);
-      }
+      case 'endTransaction':
+        return decideEnd(transaction, call, this.config().clusterVersion, call.freshProducerId, wallMs);
     }
   }
 

@@ -127,18 +127,18 @@ export function verifyPartition(
 export interface EndRequest extends ProducerClaim {
   readonly isCommit: boolean;
   readonly clientVersion: number;
-  /** The feature `transaction.version`. Below 2, the records do not tell for sure which version ended a transaction. */
-  readonly clusterVersion: number;
 }
 
+/** @param clusterVersion `transaction.version`. Below 2, records do not tell for sure which version ended a transaction. */
 export function decideEnd(
   transaction: Transaction,
   request: EndRequest,
+  clusterVersion: number,
   freshProducerId: bigint | null,
   nowMs: number,
 ): TransactionDecision {
   return request.clientVersion >= versionWithEpochs
-    ? decideEndWithEpochs(transaction, request, freshProducerId, nowMs)
+    ? decideEndWithEpochs(transaction, request, clusterVersion, freshProducerId, nowMs)
     : decideEndWithoutEpochs(transaction, request, nowMs);
 }
 
@@ -161,6 +161,7 @@ function codeOfRepeated({ state }: Transaction, isCommit: boolean): number {
 function decideEndWithEpochs(
   transaction: Transaction,
   request: EndRequest,
+  clusterVersion: number,
   freshProducerId: bigint | null,
   nowMs: number,
 ): TransactionDecision {
@@ -174,7 +175,7 @@ function decideEndWithEpochs(
   const isCurrent = transaction.epoch === epoch;
   const isComplete = state === 'CompleteCommit' || state === 'CompleteAbort';
   // An end by a client of an older version raised no epoch. So that client has the epoch, and has fenced this one.
-  const isOfOther = transaction.clientVersion < versionWithEpochs && request.clusterVersion >= versionWithEpochs;
+  const isOfOther = transaction.clientVersion < versionWithEpochs && clusterVersion >= versionWithEpochs;
   if (!isCurrent && !(isComplete && isRepeated && !isOfOther)) return refuse(errorCode.PRODUCER_FENCED);
   if (isRepeated) {
     const code = codeOfRepeated(transaction, isCommit);

@@ -60,34 +60,34 @@ const brokersFor = useBothBrokers(properties, async (port, logDirectory) => ({
 /** Topics a and b with three partitions each; answers their ids when they have leaders and groups are served. */
 async function populate(port: number): Promise<Map<string, string>> {
   const client = await TestConnection.connect(port);
-  const names = ['a', 'b'];
-  const wanted = names.map((name) => ({ name, numPartitions: 3, replicationFactor: 1 }));
-  let ids: Map<string, string>;
+  const ids = await createOrderedTopics(client);
+  while (!(await haveLeaders(client, ids))) await delay(50);
+  client.close();
+  const listener = new Listener(port, ids);
+  await awaitCoordinator(listener);
+  listener.close();
+  return ids;
+}
+
+/** Assignors break ties by the order of topic ids, so both brokers need ids in the same order. */
+async function createOrderedTopics(client: TestConnection): Promise<Map<string, string>> {
+  const topicNames = ['a', 'b'];
+  const topics = topicNames.map((name) => ({ name, numPartitions: 3, replicationFactor: 1 }));
   for (;;) {
-    const made = (await client.call(apiKey.CreateTopics, 7, {
-      topics: wanted,
-      timeoutMs: 30_000,
-    })) as CreateTopicsResponse;
-    ids = new Map(made.topics.map(({ name, topicId }) => [name, topicId]));
-    if (comesBefore(ids.get('a')!, ids.get('b')!)) break;
-    await client.call(apiKey.DeleteTopics, 5, { topicNames: names, timeoutMs: 30_000 });
+    const made = (await client.call(apiKey.CreateTopics, 7, { topics, timeoutMs: 30_000 })) as CreateTopicsResponse;
+    const ids = new Map(made.topics.map(({ name, topicId }) => [name, topicId]));
+    if (comesBefore(ids.get('a')!, ids.get('b')!)) return ids;
+    await client.call(apiKey.DeleteTopics, 5, { topicNames, timeoutMs: 30_000 });
   }
-  for (;;) {
-    const request = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false };
-    const { topics } = (await client.call(apiKey.Metadata, 12, request)) as MetadataResponse;
-    const led = topics.every(
-      ({ name, topicId, partitions }) =>
-        topicId === ids.get(name!) && partitions.length > 0 && partitions.every((p) => p.errorCode === 0),
-    );
-    if (led) {
-      client.close();
-      const listener = new Listener(port, ids);
-      await awaitCoordinator(listener);
-      listener.close();
-      return ids;
-    }
-    await delay(50);
-  }
+}
+
+async function haveLeaders(client: TestConnection, ids: ReadonlyMap<string, string>): Promise<boolean> {
+  const request = { topics: Array.from(ids.keys(), (name) => ({ name })), allowAutoTopicCreation: false };
+  const { topics } = (await client.call(apiKey.Metadata, 12, request)) as MetadataResponse;
+  return topics.every(
+    ({ name, topicId, partitions }) =>
+      topicId === ids.get(name!) && partitions.length > 0 && partitions.every((p) => p.errorCode === 0),
+  );
 }
 
 async function tell(

@@ -54,8 +54,8 @@ export class TransactionMachine implements Machine {
   private readonly config: () => TransactionConfig;
   private now: Moment = { monotonicMs: 0, wallMs: 0 };
   private isServing = false;
-  /** Records beyond the high watermark were read, and are not known to be committed. */
-  private hasTail = false;
+  /** Ids that were read from beyond the high watermark; null if all records are known to be committed. */
+  private tail: Set<string> | null = null;
   private effects: Effect[] = [];
   private readonly pending = new Map<number, Pending>();
   private nextAppend = 1;
@@ -88,6 +88,7 @@ export class TransactionMachine implements Machine {
   }
 
   replay({ transactionalId: id, value }: TransactionRecord): void {
+    this.tail?.add(id);
     const known = this.entries.get(id);
     if (value === null) {
       if (known !== undefined) this.forget(known);
@@ -100,20 +101,23 @@ export class TransactionMachine implements Machine {
     // The topic has no transactional records.
   }
 
+  /** The next leader may lack the records that follow, so calls wait for them as for a change that is under way. */
   beginTail(): void {
-    this.hasTail = true;
+    this.tail = new Set();
   }
 
   get tailLength(): number {
-    return this.hasTail ? 0 : -1;
+    return this.tail === null ? -1 : 0;
   }
 
   /** An end that is committed is carried out: another leader would do the same. */
   tailCommitted(now: Moment): void {
     this.now = now;
-    if (!this.hasTail) return;
-    this.hasTail = false;
-    if (this.isServing) this.resumeEnds();
+    if (this.tail === null) return;
+    this.tail = null;
+    if (!this.isServing) return;
+    this.resumeEnds();
+    for (const entry of [...this.blocked]) this.decideWaiting(entry);
   }
 
   loaded(now: Moment): void {
@@ -123,7 +127,7 @@ export class TransactionMachine implements Machine {
     const { abortIntervalMs, idExpirationIntervalMs } = this.config();
     this.deadlines.set(this.timeouts, now.monotonicMs + abortIntervalMs);
     this.deadlines.set(this.expiry, now.monotonicMs + idExpirationIntervalMs);
-    if (!this.hasTail) this.resumeEnds();
+    if (this.tail === null) this.resumeEnds();
   }
 
   call(call: TransactionCall, waiter: Waiter, now: Moment): void {
@@ -157,9 +161,9 @@ export class TransactionMachine implements Machine {
     this.now = now;
     this.pending.delete(id);
     const { entry, next } = pending;
-    entry.pending = null;
     // What was read lies below this record, so it is committed too.
     if (code === 0) this.tailCommitted(now);
+    entry.pending = null;
     if (code === 0 && next === null) this.forget(entry);
     else if (code === 0) this.become(entry, next!);
     else if (entry.transaction.epoch === noEpoch && entry.waiting.length === 0) this.forget(entry);
@@ -204,9 +208,7 @@ export class TransactionMachine implements Machine {
       this.wait(entry, call, waiter, this.hold.atMs + limits.longestWaitMs);
       return;
     }
-    // While a transaction is being ended, its client already has its next epoch, and maybe another producer id.
-    const isSettled = entry.pending === null && !isEnding(entry.transaction);
-    const decision = isSettled ? this.decisionOn(entry.transaction, call) : concurrent;
+    const decision = this.isSettled(entry) ? this.decisionOn(entry.transaction, call) : concurrent;
     if (decision.kind === 'needs-producer-id') {
       assert(call.api !== 'addPartitions', 'transactions: partitions need no producer id');
       this.answerProducer(call, waiter, 0, null, true);
@@ -220,6 +222,11 @@ export class TransactionMachine implements Machine {
     } else if (decision.errorCode === errorCode.CONCURRENT_TRANSACTIONS && untilMs > this.now.monotonicMs) {
       this.wait(entry, call, waiter, untilMs);
     } else this.conclude(call, waiter, decision.errorCode, entry.transaction);
+  }
+
+  /** While a transaction is being ended, its client already has its next epoch, and maybe another producer id. */
+  private isSettled({ id, pending, transaction }: TransactionEntry): boolean {
+    return pending === null && !isEnding(transaction) && !this.tail?.has(id);
   }
 
   /** The id's entry; only InitProducerId makes one. */
@@ -264,7 +271,7 @@ export class TransactionMachine implements Machine {
 
   /** The change that they waited for has happened. The first of them may begin another one. */
   private decideWaiting(entry: TransactionEntry): void {
-    if (entry.pending !== null || isEnding(entry.transaction)) return;
+    if (!this.isSettled(entry)) return;
     const waiting = entry.waiting.splice(0);
     this.blocked.delete(entry);
     for (const { call, waiter, untilMs } of waiting) this.decide(call, waiter, untilMs);
@@ -334,6 +341,7 @@ export class TransactionMachine implements Machine {
   private verify(call: Extract<TransactionCall, { api: 'verifyPartitions' }>): TransactionReplies['verifyPartitions'] {
     const entry = this.entries.get(call.transactionalId);
     if (entry === undefined) return { errorCode: errorCode.INVALID_PRODUCER_ID_MAPPING, codes: [] };
+    if (this.tail?.has(entry.id)) return { errorCode: errorCode.CONCURRENT_TRANSACTIONS, codes: [] };
     const codes = call.topics.flatMap(({ topic, partitions }) =>
       partitions.map((partition) => verifyPartition(entry.transaction, call, topic, partition)),
     );

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { transactionLimits } from '../../../../engine/base/limits.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import type { ProducerReply } from '../../../../engine/protocol/transaction-calls.ts';
 import { assertFollows, type Transaction } from '../../../../engine/transactions/transaction.ts';
@@ -353,4 +354,49 @@ test('a hold for a backup delays commits, and no aborts, until it is ended or it
   assert.equal(host.reply(late), undefined);
   hold(0);
   assert.equal(host.reply<ProducerReply>(late)?.errorCode, 0);
+});
+
+/** The next leader has the record that adds the producer's partitions, and does not know whether it is committed. */
+function addedInTail(host: TransactionHost): Producer {
+  const producer = begun(host, 'a');
+  add(host, producer, 0);
+  host.start(host.log.length - 1);
+  return producer;
+}
+
+test('partitions count as added only when that record is committed, also for the next coordinator', () => {
+  const host = new TransactionHost();
+  const producer = addedInTail(host);
+  const verify = () => host.call({ api: 'verifyPartitions', ...producer, topics });
+  const again = host.send({ api: 'addPartitions', ...producer, topics, clientVersion: 0 });
+  assert.equal(host.reply(again), undefined);
+  assert.equal(verify()?.errorCode, errorCode.CONCURRENT_TRANSACTIONS);
+  host.commitTail();
+  assert.deepEqual(host.reply(again), { errorCode: 0 });
+  assert.deepEqual(verify(), { errorCode: 0, codes: [0, 0] });
+});
+
+test('other ids are served meanwhile, and their records commit those before them', () => {
+  const host = new TransactionHost();
+  const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
+  begun(host, 'b');
+  assert.deepEqual(host.reply(again), { errorCode: 0 });
+});
+
+test('a call that waits for such a record in vain is told to come again', () => {
+  const host = new TransactionHost();
+  const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
+  host.pass(transactionLimits.longestWaitMs);
+  assert.deepEqual(host.reply(again), { errorCode: errorCode.CONCURRENT_TRANSACTIONS });
+});
+
+test('a call that waits for such a record is decided after the time-out that commits it', () => {
+  const host = new TransactionHost();
+  const producer = addedInTail(host);
+  host.commitsAtOnce = false;
+  host.pass(70_000);
+  const again = host.send({ api: 'addPartitions', ...producer, topics, clientVersion: 0 });
+  host.commitsAtOnce = true;
+  host.commit();
+  assert.deepEqual(host.reply(again), { errorCode: errorCode.PRODUCER_FENCED });
 });

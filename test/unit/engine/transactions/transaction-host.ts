@@ -44,10 +44,13 @@ export class TransactionHost {
     this.machine = this.start();
   }
 
-  /** Another leader reads the log. */
-  start(): TransactionMachine {
+  /** Another leader reads the log. Only the first `committed` records are known to be committed. */
+  start(committed = this.log.length): TransactionMachine {
     this.machine = new TransactionMachine({ logger: this.logger, config: () => config });
-    for (const { key, value } of this.log) this.machine.replay(decodeTransactionRecord(key, value)!);
+    for (const [offset, { key, value }] of this.log.entries()) {
+      if (offset === committed) this.machine.beginTail();
+      this.machine.replay(decodeTransactionRecord(key, value)!);
+    }
     this.machine.loaded(this.now);
     this.settle();
     return this.machine;
@@ -78,6 +81,11 @@ export class TransactionHost {
     const { id, records } = this.appends.shift()!;
     if (code === 0) this.log.push(...records.map((record) => encodeTransactionRecord(record, true)));
     this.machine.appended(id, code, this.log.length - records.length, this.now);
+    this.settle();
+  }
+
+  commitTail(): void {
+    this.machine.tailCommitted(this.now);
     this.settle();
   }
 

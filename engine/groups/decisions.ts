@@ -27,6 +27,26 @@ export function decide(context: GroupContext, served: BatchedGroup, decision: Gr
   work(context, served);
 }
 
+/**
+ * The newest records of these groups were read, and are not known to be committed. Decisions wait for the outcome, as
+ * they do for a batch of this coordinator.
+ */
+export function holdDecisions(context: GroupContext, groups: readonly BatchedGroup[]): AppendOutcome {
+  for (const served of groups) served.isWriting = true;
+  const outcomes = groups.map((served) => outcomeOf(context, served, []));
+  return {
+    committed: () => {
+      for (const outcome of outcomes) outcome.committed();
+    },
+    failed: (code) => {
+      for (const outcome of outcomes) outcome.failed(code);
+    },
+    settled: (code) => {
+      for (const outcome of outcomes) outcome.settled?.(code);
+    },
+  };
+}
+
 /** Forgets a group that was deleted, became a classic group, or was never recorded. */
 export function dropGroup(context: GroupContext, served: BatchedGroup): void {
   const { group } = served;

@@ -17,6 +17,7 @@ import { consumerHeartbeat } from './consumer/heartbeat.ts';
 import { patternsResolved } from './consumer/pattern-refresh.ts';
 import type { ServedGroup } from './consumer/served-group.ts';
 import { targetsFound } from './consumer/targets-found.ts';
+import { holdDecisions } from './decisions.ts';
 import { expireOffsets, forgetTopics } from './expiry.ts';
 import type { GroupRecord } from './group-records.ts';
 import { joinGroup, refuseAll } from './join.ts';
@@ -91,6 +92,7 @@ export class GroupMachine
   #nextAppend = tailId + 1;
   /** Replays deferred until the records beyond the high watermark commit, in order; null if there were none. */
   #tail: (() => void)[] | null = null;
+  readonly groupsInTail = new Set<string>();
   #commitTimeoutMs = 0;
   readonly #lateness = new Deadline(() => this.#tellOfLate());
   /** Groups that the current search for expired offsets has not reached yet. */
@@ -124,6 +126,7 @@ export class GroupMachine
    * Replays a record while the partition is read, before `loaded`. `producerId`: the record belongs to a transaction.
    */
   replay(record: GroupRecord, recordOffset: number, producerId: bigint | null): void {
+    if (this.#tail !== null && record.kind !== 'offset') this.groupsInTail.add(record.groupId);
     if (record.kind !== 'group' && record.kind !== 'offset') {
       replayBatched(this, record);
       return;
@@ -166,8 +169,8 @@ export class GroupMachine
 
   /**
    * Records from here on lie beyond the high watermark, and another leader may not have them. Groups follow them at
-   * once, because their members know that state. Offsets are served only when they are committed, as if they had just
-   * been handed to the log.
+   * once, because their members may know that state. Assignments and offsets are served only when they are committed,
+   * as if they had just been handed to the log.
    */
   beginTail(): void {
     this.#tail = [];
@@ -179,11 +182,9 @@ export class GroupMachine
     if (tail === null) return;
     this.now = now;
     this.#tail = null;
+    this.groupsInTail.clear();
     for (const count of tail) count();
-    const pending = this.#pending.get(tailId);
-    this.#pending.delete(tailId);
-    this.#late.delete(tailId);
-    if (pending !== undefined) conclude(pending, 0);
+    this.appended(tailId, 0, -1, now);
   }
 
   /** The partition was read to its end: from now on calls are served and sessions run. */
@@ -199,8 +200,9 @@ export class GroupMachine
     }
     for (const served of this.batched.values()) served.beginSessions(this);
     this.deadlines.set(this.#expiry, now.monotonicMs + retentionCheckIntervalMs);
-    if (this.tailLength > 0)
-      this.#await(tailId, { records: [], producerId: null, outcome: { committed: () => {}, failed: () => {} } });
+    const held = [...this.groupsInTail].flatMap((id) => this.batched.get(id) ?? []);
+    if (this.tailLength > 0 || held.length > 0)
+      this.#await(tailId, { records: [], producerId: null, outcome: holdDecisions(this, held) });
   }
 
   /** Answered by an effect, now or later. */

@@ -44,6 +44,8 @@ export function syncGroup(context: GroupContext, request: SyncGroupRequest, wait
   if (group === undefined) return refuse(errorCode.UNKNOWN_MEMBER_ID);
   const refused = syncRefusal(group, request);
   if (refused !== 0) return refuse(refused);
+  // The next coordinator may lack this assignment, and give the same generation another one.
+  if (group.state === 'Stable' && context.groupsInTail.has(groupId)) return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const member = group.member(memberId);
   if (member.syncing !== null) answerSync(context, group, member, errorCode.REBALANCE_IN_PROGRESS);
   member.syncing = waiter;

@@ -147,6 +147,8 @@ export interface GroupContext extends GroupMachineOptions {
   readonly groups: Map<string, ClassicGroup>;
   /** All other groups. A classic group with the same name is about to be replaced. */
   readonly batched: Map<string, BatchedGroup>;
+  /** The ids of groups that were read from records which are not known to be committed. */
+  readonly groupsInTail: ReadonlySet<string>;
   readonly offsets: OffsetStore;
   readonly usage: GroupUsage;
   readonly deadlines: Deadlines;

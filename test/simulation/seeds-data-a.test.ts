@@ -1,6 +1,12 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertSeedsHold } from './assert-seeds-hold.ts';
-import { range } from './run-seeds.ts';
+import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
 test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t) =>
   assertSeedsHold(t, range(1, 100), { withData: true }));
+
+test('a generation has one assignment, also if its record is lost with a second coordinator', async () => {
+  const { failures } = await runSeeds([514_576], () => {}, { withData: true });
+  assert.deepEqual(failures.map(describeFailure), []);
+});

@@ -217,8 +217,8 @@ class Run extends MachineRun {
     this.machine = this.start();
   }
 
-  start(): GroupMachine {
-    return this.load({ config: () => config });
+  start(committed?: number): GroupMachine {
+    return this.load({ config: () => config }, committed);
   }
 
   step(): void {
@@ -234,6 +234,7 @@ class Run extends MachineRun {
 
   /** Nothing fails any more, so every partition must get its reader. */
   finish(): void {
+    this.decide(false);
     for (let round = 0; round < 60; round++) {
       for (const consumer of this.consumers) this.beat(consumer);
       while (this.held.length > 0) this.decide(false);
@@ -323,6 +324,8 @@ class Run extends MachineRun {
 
   /** The oldest append completes, and sometimes fails. */
   private decide(mayFail: boolean): void {
+    this.machine.tailCommitted(this.now);
+    this.settle();
     const append = this.held.shift();
     if (append === undefined) return;
     if (mayFail && this.random.oneIn(12)) {
@@ -351,6 +354,7 @@ class Run extends MachineRun {
   /** The process ends, and the next one reads the log, with or without the append that was under way. */
   private restart(): void {
     if (this.held.length === 0) this.compareWithLog();
+    const committed = this.log.length;
     if (this.random.oneIn(2)) for (const { records } of this.held) this.log.push(...records);
     this.held.length = 0;
     this.wanted.length = 0;
@@ -359,7 +363,7 @@ class Run extends MachineRun {
       if (consumer.waiter !== null) consumer.restarted();
       consumer.waiter = null;
     }
-    this.machine = this.start();
+    this.machine = this.start(committed);
   }
 
   private compareWithLog(): void {

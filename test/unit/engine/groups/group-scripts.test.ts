@@ -88,6 +88,10 @@ function run(story: GroupStory, command: string) {
       return story.refuse(errorCode[first as keyof typeof errorCode]);
     case 'restart':
       return story.restart();
+    case 'take-over':
+      return story.takeOver();
+    case 'commit-tail':
+      return story.commitTail();
     case 'unload':
       return story.unload();
     case 'forget-topic':

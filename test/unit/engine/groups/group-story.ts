@@ -97,6 +97,20 @@ export class GroupStory extends MachineRun {
     this.settle();
   }
 
+  /** Another node leads. It has the appends that were held back, and does not know whether they are committed. */
+  takeOver(): void {
+    const committed = this.log.length;
+    for (const { records } of this.held.splice(0)) this.log.push(...records);
+    this.holds = false;
+    this.machine = this.newMachine(committed);
+    this.settle();
+  }
+
+  commitTail(): void {
+    this.machine.tailCommitted(this.now);
+    this.settle();
+  }
+
   unload(): void {
     this.machine.unload(this.now);
     this.settle();
@@ -140,15 +154,16 @@ export class GroupStory extends MachineRun {
     this.lines.push(`${String(this.nowMs).padStart(7)} ${text}`);
   }
 
-  private newMachine(): GroupMachine {
-    return this.load({
+  private newMachine(committed?: number): GroupMachine {
+    const options: Parameters<GroupStory['load']>[0] = {
       config: () => this.config,
       newMemberId: () => `m${++this.ids}`,
       consumerConfig: () => this.consumerConfig,
       count: (event, times) => {
         this.counted[event] = (this.counted[event] ?? 0) + times;
       },
-    });
+    };
+    return this.load(options, committed);
   }
 
   private appended({ id, records }: Extract<GroupEffect, { kind: 'append' }>, code: number): void {

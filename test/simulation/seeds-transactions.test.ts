@@ -9,6 +9,11 @@ test('transactions are atomic, read once and always end, whatever fails: seeds 3
 test('the same holds on whole brokers: seeds 11 to 40', (t) =>
   assertSeedsHold(t, range(11, 40), { withData: true, withTransactions: true }));
 
+test('a transaction ends in all its partitions, also if a second coordinator lacks a record', async () => {
+  const { failures } = await runSeeds([5_887], () => {}, { withTransactions: true });
+  assert.deepEqual(failures.map(describeFailure), []);
+});
+
 test('a coordinator that has not heard of its successor may refuse a producer, also if it was chosen again', async () => {
   const { failures } = await runSeeds([560_583, 724_067], () => {}, { withTransactions: true });
   assert.deepEqual(failures.map(describeFailure), []);

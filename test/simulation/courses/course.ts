@@ -74,6 +74,7 @@ export class Course implements TransactionWorld {
     transactions.start();
     this.#nextFault();
     await scheduler.run(400 + this.#random.below(1_200), look);
+    if (this.#random.oneIn(4)) await this.#moveTwiceWhileShort(look);
     world.trace.note('calm from here on');
     world.isCalm = true;
     this.#heal();
@@ -185,6 +186,23 @@ export class Course implements TransactionWorld {
       scheduler.after(this.#random.below(500), end);
       this.#nextFault();
     });
+  }
+
+  /**
+   * A new coordinator serves uncommitted records only after a wait, which outlasts the other faults. Its successor may
+   * lack those records.
+   */
+  async #moveTwiceWhileShort(look: () => void): Promise<void> {
+    const { scheduler, coverage, trace } = this.world;
+    const topic = this.#random.oneIn(4) ? offsetsTopic : transactionTopic;
+    const partition = this.#find(topic, this.#random.below(this.setup.groupPartitions));
+    coverage.count(movedTwice);
+    trace.note(movedTwice);
+    partition.isShort = true;
+    this.moveLeader(topic, partition.index);
+    await scheduler.run(scheduler.nowMs + 500 + this.#random.below(500), look);
+    this.moveLeader(topic, partition.index);
+    await scheduler.run(scheduler.nowMs + this.#random.below(50), look);
   }
 
   /** The process ends, and others take over its partitions. */
@@ -371,4 +389,6 @@ const faults: readonly (readonly [name: string, begin: (scene: Scene) => () => v
   ],
 ];
 
-export const courseFaults = faults.map(([name]) => name);
+const movedTwice = 'a coordinator moves twice while replicas are missing';
+
+export const courseFaults = [...faults.map(([name]) => name), movedTwice];

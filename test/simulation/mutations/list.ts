@@ -307,6 +307,14 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
+    name: 'a new coordinator answers from records that are not committed',
+    file: 'engine/transactions/machine.ts',
+    from: 'this.tail?.add(id);',
+    to: '',
+    seeds: 20_000,
+    withTransactions: true,
+  },
+  {
     name: 'partitions are not verified',
     file: 'engine/broker/take-part.ts',
     from: "if (!participant.adds && !services.config().values.boolean('transaction.partition.verification.enable')) {",

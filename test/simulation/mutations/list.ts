@@ -357,8 +357,8 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'requests of the next transaction are decided while the last one is being ended',
     file: 'engine/transactions/machine.ts',
-    from: 'const isSettled = entry.pending === null && !isEnding(entry.transaction);',
-    to: 'const isSettled = entry.pending === null;',
+    from: 'pending === null && !isEnding(transaction) &&',
+    to: 'pending === null &&',
     seeds: 400,
     withTransactions: true,
   },

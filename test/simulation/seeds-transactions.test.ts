@@ -14,6 +14,11 @@ test('a transaction ends in all its partitions, also if a second coordinator lac
   assert.deepEqual(failures.map(describeFailure), []);
 });
 
+test('a producer that got its identity from the coordinator before may be unable to continue', async () => {
+  const { failures } = await runSeeds([52_464, 119_639], () => {}, { withTransactions: true });
+  assert.deepEqual(failures.map(describeFailure), []);
+});
+
 test('a coordinator that has not heard of its successor may refuse a producer, also if it was chosen again', async () => {
   const { failures } = await runSeeds([560_583, 724_067], () => {}, { withTransactions: true });
   assert.deepEqual(failures.map(describeFailure), []);

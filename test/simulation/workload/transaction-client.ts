@@ -73,6 +73,8 @@ export class TransactionClient {
   epoch = -1;
   /** Its last request to a coordinator went to one that had not heard of its successor. */
   hasAskedDeposed = false;
+  /** The term in which it sent that request; -1 if that is not known, or was not the term of the node that it asked. */
+  askedTerm = -1;
   readonly connections: ClientWays['connections'];
   readonly #leaders: ClientWays['leaders'];
   readonly #options: TransactionClientOptions;
@@ -230,6 +232,7 @@ export class TransactionClient {
     if (this.#coordinator < 0) return null;
     const { surroundings, transactionalId } = this.#options;
     this.hasAskedDeposed = surroundings.isDeposed(transactionalId, this.#coordinator);
+    this.askedTerm = this.hasAskedDeposed ? -1 : surroundings.coordinatorTerm(transactionalId);
     return this.connections.send<Response>(this.#coordinator, key, version, message);
   }
 

@@ -92,7 +92,7 @@ export class TransactionProcess {
     }
     this.#hasIdentity = code === 0;
     this.#isCertain &&= code !== null && !isInDoubt;
-    this.#term = code === 0 ? this.#presentTerm : -1;
+    this.#term = code === 0 ? this.#client.askedTerm : -1;
     if (code !== 0) {
       this.#refused(code, 'begins');
       return false;

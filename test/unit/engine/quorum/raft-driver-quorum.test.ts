@@ -99,7 +99,8 @@ function turnBitOfSnapshots(disks: readonly SimulatedDisk[], times: number): { l
       read(file, position, into, isPartial, (error, count) => {
         if (error === null && count > 100 && file.path.endsWith('.checkpoint') && turned.left > 0) {
           turned.left -= 1;
-          into[90]! ^= 1;
+          // The last byte of a batch: its CRC does not cover the first ones.
+          into[count - 1]! ^= 1;
         }
         done(error, count);
       });
@@ -148,6 +149,7 @@ test('three replicas agree, through lost leaders and a replica with an empty dis
   await quorum.until(() => quorum.agree('third'));
   assert.equal(turned.left, 0);
   const returned = quorum.nodes.get(lost)!;
+  assert.equal(returned.logger.lines.filter(({ message }) => message.includes('arrived damaged')).length, 1);
   assert.ok(returned.listener.events.some((event) => event.startsWith('end ')));
   const states = [...quorum.nodes.values()].map(({ listener }) => new Map([...listener.committedState].sort()));
   assert.deepEqual(states[0], states[1]);

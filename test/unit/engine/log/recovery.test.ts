@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { logLimits } from '../../../../engine/base/limits.ts';
 import { completed } from '../../../../engine/base/promised.ts';
 import { LoadedIndexes } from '../../../../engine/log/loaded-indexes.ts';
 import { encodeText } from '../../../../engine/log/text-lines.ts';
 import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { splitBatches } from '../../../../engine/protocol/records/split-batches.ts';
+import { oldBatch } from '../../../support/samples/old-batches.ts';
 import {
   appendTo,
   type LogFixture,
@@ -77,6 +79,29 @@ test('the log ends before a batch that does not check, and later segments are re
     [],
   );
   assert.ok(fixture.logger.lines.some((line) => line.level === 'warn'));
+});
+
+test('a batch that is larger than one read is verified in all its pieces, in every format', async () => {
+  const { recoveryChunkBytes: chunk } = logLimits;
+  const value = new Uint8Array(2.5 * chunk).map((_, index) => index % 251);
+  const record = { offset: 1, timestampMs: 1_000_000, key: null, value };
+  const [first, last] = [testBatch(), testBatch({ baseOffset: 2 })];
+  const endAfterCrash = async (bytes: Uint8Array) =>
+    (await opened(logFixture(), { [firstLog]: Uint8Array.from(bytes) }, false)).log.logEndOffset;
+  for (const large of [
+    testBatch({ baseOffset: 1, valueBytes: value.length }),
+    oldBatch(0, record),
+    oldBatch(1, record),
+  ]) {
+    const whole = Buffer.concat([first, large, last]);
+    assert.equal(await endAfterCrash(whole), 3);
+    for (const at of [40, chunk - 1, chunk, 2 * chunk + 100, large.length - 1]) {
+      const broken = Uint8Array.from(whole);
+      broken[first.length + at] ^= 1;
+      assert.equal(await endAfterCrash(broken), 1, `a bit at ${at}`);
+      assert.equal(await endAfterCrash(whole.subarray(0, first.length + at)), 1, `torn at ${at}`);
+    }
+  }
 });
 
 test('a copy of a compacted log is whole after a crash, also when its topic is not compacted any more', async () => {
@@ -220,6 +245,15 @@ test('remains of deletions and cleanings are removed, a complete swap is put in 
     Object.keys(disk.contents()).filter((name) => /deleted|cleaned|swap|tmp|700/.test(name)),
     [],
   );
+});
+
+test('a swap file that is not whole replaces nothing while the old segments are there', async () => {
+  const { fixture, files } = await filled();
+  const [, second, third] = logNames(files);
+  const torn = Uint8Array.from(Buffer.concat([files[second], files[third]]).subarray(0, -1));
+  const { log, disk } = await opened(fixture, { ...files, [`${second}.swap`]: torn }, true, 30);
+  assert.equal(log.logEndOffset, 30);
+  assert.deepEqual(disk.contents(), files);
 });
 
 test("another topic's directory is refused", async () => {

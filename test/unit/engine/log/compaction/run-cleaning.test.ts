@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CompressionError } from '../../../../../engine/base/codec.ts';
+import { cleanerLimits } from '../../../../../engine/base/partition-limits.ts';
 import { completed, promised } from '../../../../../engine/base/promised.ts';
 import type { CleaningReport } from '../../../../../engine/log/compaction/cleaning-request.ts';
 import type { CleaningPlan } from '../../../../../engine/log/compaction/plan-cleaning.ts';
@@ -87,6 +88,21 @@ const planOf = (log: PartitionLog, nowMs: number): Promise<CleaningPlan> =>
 
 const strays = (disk: SimulatedDisk): string[] =>
   Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
+
+test('batches of any size are kept in their order, also those larger than one write', async () => {
+  const { disk, fixture, log } = await filled({ segmentBytes: 8 * cleanerLimits.writeBytes }, {}, 0, 10);
+  const shares = [0.6, 0.6, 1.5, 1.5, 0.001, 1.5, 0.6, 7];
+  for (const share of shares) {
+    const builder = new BatchBuilder({ baseOffset: log.nextOffset, partitionLeaderEpoch: 0 });
+    const value = new Uint8Array(Math.floor(share * cleanerLimits.writeBytes)).fill(log.nextOffset);
+    const bytes = builder.append(fixture.clock.nowMs, Buffer.from(`large-${log.nextOffset}`), value).build(checksum);
+    log.stage(bytes, 0, bytes.length);
+    await completed((done) => log.submit(done));
+  }
+  const before = await batchesOf(log);
+  await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
+  assert.ok(Buffer.concat(await batchesOf(log)).equals(Buffer.concat(before.slice(5))));
+});
 
 test('reads, look-ups and appends go on while segments are replaced', async () => {
   const random = new SeededRandom(3);

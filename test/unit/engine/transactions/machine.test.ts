@@ -322,6 +322,30 @@ test('ids that nobody uses expire; those of open transactions do not', () => {
   host.pass(3_600_000);
   assert.deepEqual([...host.machine.entries.keys()], ['open']);
   assert.equal(host.log.at(-1)?.value, null);
+  assert.deepEqual([...host.start().entries.keys()], ['open'], 'the next leader does not bring the id back');
+});
+
+test('a late report of markers does not end the next transaction', () => {
+  const host = new TransactionHost();
+  const first = begun(host, 'a');
+  add(host, first);
+  const second = following(first, end(host, first, true));
+  add(host, second);
+  host.writesMarkers = false;
+  end(host, second, true);
+  const stateAfter = ({ transactionalId, producerId, epoch }: Producer) => {
+    host.call({ api: 'markersWritten', transactionalId, producerId, epoch });
+    return host.machine.entries.get('a')!.transaction.state;
+  };
+  assert.deepEqual(host.markers.map(stateAfter), ['PrepareCommit', 'CompleteCommit']);
+});
+
+test('no more than so many requests wait for one id', () => {
+  const host = new TransactionHost();
+  const producer = begun(host, 'a');
+  host.commitsAtOnce = false;
+  for (let count = 0; count <= transactionLimits.waitingPerId; count++) assert.equal(add(host, producer), undefined);
+  assert.equal(add(host, producer), errorCode.CONCURRENT_TRANSACTIONS);
 });
 
 test('a change that would lose a decided transaction, or give an epoch out again, is a broken invariant', () => {

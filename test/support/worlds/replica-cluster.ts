@@ -205,6 +205,14 @@ export class ReplicaCluster {
     this.#scoped.get(id)![directory]!.isBroken = true;
   }
 
+  /** Changes a bit of a file behind the node's back. */
+  turnBit(id: number, path: string, positionBytes: number): void {
+    const disk = this.disks.get(id)!;
+    const file = disk.file(path);
+    const byte = Uint8Array.of(disk.contents()[path]![positionBytes]! ^ 1);
+    disk.write(file, positionBytes, [byte], (error) => disk.close(file, () => assert.ifError(error)));
+  }
+
   /** The node tells the controller. */
   #loseDirectory(id: number, directory: number): void {
     const node = this.nodes.get(id);

@@ -82,6 +82,11 @@ export class ReplicaController {
     if (next !== undefined) this.change(topic, partition, { leader: next });
   }
 
+  /** A replica leads although it is not in sync. */
+  electUnclean(topic: ModelTopic, partition: number, leader: number): void {
+    this.change(topic, partition, { leader, isr: [leader] });
+  }
+
   private mayLead(id: number, isr: readonly number[]): boolean {
     return isr.includes(id) && this.brokers.get(id)?.fenced === false;
   }

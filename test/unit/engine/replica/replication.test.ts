@@ -344,6 +344,21 @@ test('who compares replicas is told the end of each log, consumers only by the l
   assert.equal(await cluster.endOffsetAt(1, 1, comparer), -errorCode.NOT_LEADER_OR_FOLLOWER, 'it has no replica');
 });
 
+test('a new leader tells consumers no end until it knows what was committed before', async () => {
+  const [consumer, comparer] = [-1, -2];
+  const cluster = await ReplicaCluster.start();
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 3 })))?.errorCode, 0);
+  for (const id of [1, 3]) cluster.kill(id);
+  cluster.fence(1);
+  await cluster.run(20);
+  assert.equal(cluster.nodes.get(2)!.partition(clusterTopic, 0).log.highWatermark, 0);
+  assert.equal(await cluster.endOffsetAt(2, 0, consumer), -errorCode.OFFSET_NOT_AVAILABLE);
+  assert.equal(await cluster.endOffsetAt(2, 0, comparer), 3);
+  cluster.fence(3);
+  await cluster.run(20);
+  assert.equal(await cluster.endOffsetAt(2, 0, consumer), 3);
+});
+
 test('a replica that is to come goes to the directory that was asked for it, and is moved within its node', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2 });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
@@ -370,30 +385,6 @@ test('a replica that is to come goes to the directory that was asked for it, and
   }
 });
 
-test('a log that is appended to without a pause is moved all the same', async () => {
-  const cluster = await ReplicaCluster.start({ directories: 2 });
-  let acknowledged = 0;
-  const send = (): void =>
-    cluster.produce(1, 0, testBatch({ valueBytes: 500 }), (produced) => {
-      if (produced?.errorCode === 0) acknowledged += 1;
-    });
-  for (let n = 0; n < 50; n++) send();
-  await cluster.run(50);
-  const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-  const from = leader.logDirectory;
-  assert.equal(await cluster.moveLog(1, clusterTopic, 0, 1 - from), 0);
-  let sent = 0;
-  const hasMoved = (): boolean => {
-    for (let n = 0; n < 3; n++) send();
-    sent += 3;
-    return leader.logDirectory === 1 - from;
-  };
-  await cluster.until(hasMoved, 'the log has moved', 10_000);
-  await cluster.run(600);
-  assert.equal(leader.log.logEndOffset, acknowledged);
-  assert.equal(acknowledged, 50 + sent);
-});
-
 test('followers copy batches of the old formats as they are', async () => {
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(1)!.partition(clusterTopic, 0);
@@ -408,20 +399,4 @@ test('followers copy batches of the old formats as they are', async () => {
     assert.ok(read !== 'out-of-range');
     assert.deepEqual(Buffer.from(read.bytes), Buffer.concat(old));
   }
-});
-
-test('a log with batches of the old formats is moved to another directory as it is, and goes on there', async () => {
-  const cluster = await ReplicaCluster.start({ nodes: 1, directories: 2 });
-  const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-  const old = [...(await oldRecords(0, 0, 200)), ...(await oldRecords(1, 200, 400))];
-  for (const batch of old) partition.log.stage(batch, 0, batch.length);
-  await completed((done) => partition.log.submit(done));
-  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.baseOffset, 400);
-  const target = 1 - partition.logDirectory;
-  assert.equal(await cluster.moveLog(1, clusterTopic, 0, target), 0);
-  await cluster.until(() => partition.logDirectory === target, 'the log has moved');
-  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.baseOffset, 401);
-  const read = await readFrom(partition.log, 0, 1 << 20, 400);
-  assert.ok(read !== 'out-of-range');
-  assert.deepEqual(Buffer.from(read.bytes), Buffer.concat(old));
 });

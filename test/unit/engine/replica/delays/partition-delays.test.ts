@@ -97,6 +97,57 @@ test('whenever the leader dies around the time of a record, the next one deliver
   }
 });
 
+test('after an unclean election a replica forgets the waiting records that it cut off, and knows the new ones', async () => {
+  const { cluster, send, values, partition } = await start({}, { nodes: 2 });
+  const topic = cluster.controller.topics[0]!;
+  await send([{ value: 'kept', afterMs: 5000 }]);
+  cluster.kill(2);
+  cluster.fence(2);
+  await send(['lost', 'lost too'].map((value) => ({ value, afterMs: 5000 })));
+  await cluster.until(() => partition(1).delays!.waitingCount === 3, 'all wait');
+  cluster.network.cut('1', '2');
+  await cluster.restart(2);
+  cluster.controller.electUnclean(topic, 0, 2);
+  cluster.publish();
+  await cluster.run(20);
+  await send([{ value: 'new', afterMs: 5000 }]);
+  cluster.network.mend();
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'in sync');
+  cluster.controller.moveLeader(topic, 0);
+  cluster.publish();
+  await cluster.run(50);
+  assert.deepEqual([partition(1).role, partition(1).delays!.waitingCount], ['leader', 2]);
+  await cluster.run(6000, 50);
+  assert.deepEqual(await values(), ['kept', 'new']);
+});
+
+test('a waiting record that is damaged on disk is not delivered, and those of other batches are', async () => {
+  const { cluster, send } = await start({}, { nodes: 1 });
+  await send([{ value: 'damaged', afterMs: 300 }]);
+  await send([{ value: 'whole', afterMs: 300 }]);
+  await cluster.run(10);
+  const path = `${clusterTopic}-0/${'0'.repeat(20)}.log`;
+  cluster.turnBit(1, path, Buffer.from(cluster.disks.get(1)!.contents()[path]!).indexOf('damaged'));
+  await cluster.run(2000, 10);
+  const { records } = await cluster.fetchAndWait(1, 0, 1, '');
+  assert.deepEqual(
+    seenIn(records!, 1).records.map(({ value }) => value),
+    ['whole'],
+  );
+  assert.deepEqual(
+    cluster.logger.lines.filter(({ level }) => level === 'error').map(({ message }) => message),
+    ['a waiting record has changed; the log is read again', 'a batch with delayed records is damaged'],
+  );
+});
+
+test('a waiting record that is larger than one step of replay is delivered', async () => {
+  const { cluster, send, values } = await start({ 'max.message.bytes': '3000000' }, { nodes: 1 });
+  await send([{ value: 'small', afterMs: 100 }]);
+  assert.equal((await send([{ value: 'large'.padEnd(1_500_000), afterMs: 200 }])).errorCode, 0);
+  await cluster.run(300, 5);
+  assert.deepEqual(await values(), ['small', 'large']);
+});
+
 test('retention stops at a waiting record on all replicas, and goes on after it', async () => {
   const { cluster, send, values, fill, partition } = await start({
     'internal.segment.bytes': '1000',

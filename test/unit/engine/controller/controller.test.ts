@@ -166,6 +166,22 @@ describe('controller', () => {
     assert.equal(fixture.log.records.length, 9);
   });
 
+  it('aborts the bootstrap that a predecessor began and did not end, and writes its own', () => {
+    const { log, controller, image } = new Fixture();
+    const begun = [
+      { apiKey: recordKey.beginTransaction, version: 0, message: { name: 'Bootstrap records' } },
+      { apiKey: recordKey.featureLevel, version: 0, message: { name: 'metadata.version', featureLevel: 21 } },
+      { apiKey: recordKey.featureLevel, version: 0, message: { name: 'stray.version', featureLevel: 1 } },
+    ];
+    for (const record of begun) controller.replay(record, log.records.push(record) - 1, 0);
+    log.commit();
+    assert.equal(image.committed.features.size, 0);
+    log.lead();
+    assert.deepEqual([log.records[begun.length]!.apiKey, log.batches], [recordKey.abortTransaction, [1, 9]]);
+    const { features } = image.committed;
+    assert.deepEqual([features.get('metadata.version'), features.has('stray.version')], [30, false]);
+  });
+
   it('registers and unfences a broker by the same records as Apache Kafka', async () => {
     const fixture = await new Fixture().started();
     const registered = fixture.log.records.slice(9).map(({ apiKey, version }) => [apiKey, version]);

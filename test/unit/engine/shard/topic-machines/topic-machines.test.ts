@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { topicMachineLimits } from '#engine/base/limits.ts';
+import { completed } from '#engine/base/promised.ts';
 import { LogError } from '#engine/log/log-error.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { call, commitOf, offsets, ownerOf, partitions, readAgain, shards, topic } from '../groups/sharded-groups.ts';
 
-/** A partition with one committed offset, which is read again while its first read fails. */
-async function readWithFailure(error: Error): Promise<{ group: ShardGroup; fetched: () => Promise<object> }> {
+/** A partition with one committed offset. */
+async function withOffset() {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const client = group.connect(owner);
@@ -17,18 +22,42 @@ async function readWithFailure(error: Error): Promise<{ group: ShardGroup; fetch
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup('g', partitions));
   const { log } = [...group.shards[owner]!.replicas.live()].find(({ identity }) => identity.row === row)!;
-  const failing: typeof log.readInto = (_location, _target, done) => {
-    done(error as LogError, { lengthBytes: 0, nextOffset: -1, requiredBytes: 0 });
-  };
-  mock.method(log, 'readInto', failing, { times: 1 });
-  await readAgain(group, owner, row);
   const fetched = async (): Promise<object> => {
     const request = { groups: [{ groupId: 'g', topics: null }] };
     const { groups } = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, request);
     return groups.map(({ topics: found }) => found[0]?.partitions[0]?.metadata);
   };
+  return { group, owner, row, log, fetched };
+}
+
+/** The partition is read again while its first read fails. */
+async function readWithFailure(error: Error) {
+  const { group, owner, row, log, fetched } = await withOffset();
+  const failing: typeof log.readInto = (_location, _target, done) => {
+    done(error as LogError, { lengthBytes: 0, nextOffset: -1, requiredBytes: 0 });
+  };
+  mock.method(log, 'readInto', failing, { times: 1 });
+  await readAgain(group, owner, row);
   return { group, fetched };
 }
+
+test('batches that are larger than one read, and broken records, do not hide what follows them', async () => {
+  const { group, owner, row, log, fetched } = await withOffset();
+  const { bytes: kept } = (await readFrom(log, 0)) as { bytes: Uint8Array };
+  const cursor = new RecordCursor();
+  cursor.openBatch(kept, 0);
+  cursor.next();
+  const [key, value] = [cursor.copyKey()!, cursor.copyValue()!];
+  const broken = new BatchBuilder({ baseOffset: 1 }).append(0, key, value.subarray(0, 3));
+  const large = new BatchBuilder({ baseOffset: 2 })
+    .append(0, null, new Uint8Array(2 * topicMachineLimits.loadBytes))
+    .append(0, key, Buffer.from(Buffer.from(value).toString('latin1').replace('kept', 'last'), 'latin1'));
+  for (const batch of [broken.build(checksum), large.build(checksum)]) log.stage(batch, 0, batch.length);
+  await completed((done) => log.submit(done));
+  await readAgain(group, owner, row);
+  assert.deepEqual(await fetched(), ['last']);
+  assert.equal(group.logger.lines.filter(({ message }) => message.endsWith('is broken and is skipped')).length, 1);
+});
 
 test('a segment that is cleaned while a partition is read does not end the reading', async () => {
   const { fetched } = await readWithFailure(new LogError('gone', 'a cleaned segment has replaced it'));

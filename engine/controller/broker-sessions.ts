@@ -59,10 +59,6 @@ export class BrokerSessions implements SessionView {
     for (const { id, epoch, fenced } of brokers) if (!fenced) this.#sessions.set(id, this.#newSession(epoch, nowMs));
   }
 
-  clear(): void {
-    this.#sessions.clear();
-  }
-
   /** `endOffset`: that of the last record written for the heartbeat or before it. */
   heard(
     { brokerId, epoch, metadataOffset, is }: BrokerContact,

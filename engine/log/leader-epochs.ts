@@ -21,10 +21,6 @@ export class LeaderEpochs {
     return count === 0 ? -1 : this.#entries[count - 1].epoch;
   }
 
-  get earliestEpoch(): number {
-    return this.#entries.length === 0 ? -1 : this.#entries[0].epoch;
-  }
-
   entries(): readonly EpochStart[] {
     return this.#entries;
   }

@@ -24,10 +24,6 @@ export class ProducerEntry {
   readonly #batches = new Float64Array(cachedBatchesPerProducer * fieldsPerBatch);
   #count = 0;
 
-  get batchCount(): number {
-    return this.#count;
-  }
-
   /** Sequence of the last record of the newest batch, or -1. */
   get lastSequence(): number {
     return this.#count === 0 ? noSequence : this.#batches[(this.#count - 1) * fieldsPerBatch];
@@ -39,15 +35,6 @@ export class ProducerEntry {
 
   get lastOffsetDelta(): number {
     return this.#count === 0 ? 0 : this.#batches[(this.#count - 1) * fieldsPerBatch + 2];
-  }
-
-  /** Offset of the oldest remembered record, or -1. */
-  get firstOffset(): number {
-    return this.#count === 0 ? noOffset : this.#batches[1] - this.#batches[2];
-  }
-
-  get firstSequence(): number {
-    return this.#count === 0 ? noSequence : sequenceBefore(this.#batches[0], this.#batches[2]);
   }
 
   lastOffsetOf(index: number): number {

@@ -93,10 +93,6 @@ export class Leadership {
     return this.proposed?.isExpansion === true ? this.proposed.isr : this.isr;
   }
 
-  get isUnderReplicated(): boolean {
-    return this.isr.length < this.followers.size + 1;
-  }
-
   /** Takes over a published assignment. False: it is older than what is known. */
   assign(assignment: Assignment, endOffset: number, nowMs: number): boolean {
     assert(assignment.replicas.includes(this.nodeId), 'partition: a leader must be one of the replicas');

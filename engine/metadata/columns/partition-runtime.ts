@@ -116,10 +116,6 @@ export class PartitionRuntime {
     table.end(row);
   }
 
-  setHighWatermark(row: PartitionRow, highWatermark: Offset): void {
-    this.setOne(row, runtimeColumn.highWatermark, highWatermark);
-  }
-
   /** After retention or DeleteRecords. */
   setStart(row: PartitionRow, logStartOffset: Offset, sizeBytes: number): void {
     const table = this.table;

@@ -120,10 +120,6 @@ export class PartitionTable {
     return this.listContains(this.table.readInt32(row, partitionColumn.isr), node);
   }
 
-  isrCount(row: PartitionRow): number {
-    return this.bytes.int32Count(this.table.readInt32(row, partitionColumn.isr));
-  }
-
   isr(row: PartitionRow): NodeId[] {
     return this.listAt(this.table.readInt32(row, partitionColumn.isr));
   }

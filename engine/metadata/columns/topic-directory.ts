@@ -94,11 +94,6 @@ export class TopicDirectory {
     return String.fromCharCode.apply(null, name as unknown as number[]);
   }
 
-  /** The name's bytes where they lie, for this turn. */
-  nameBytesOf(row: TopicRow): Uint8Array {
-    return this.bytes.view(this.table.readInt32(row, topicColumn.name));
-  }
-
   nameHashOf(row: TopicRow): number {
     return this.table.readInt32(row, topicColumn.nameHash);
   }
@@ -106,14 +101,6 @@ export class TopicDirectory {
   idOf(row: TopicRow): TopicId {
     for (let i = 0; i < 4; i++) this.idWords[i] = this.table.readInt32(row, topicColumn.id + i);
     return uuidOfWords(this.idWords, 0);
-  }
-
-  /** Whether the row's id is the 16 bytes at `at`. */
-  idEquals(row: TopicRow, bytes: Uint8Array, at: number): boolean {
-    for (let i = 0; i < 4; i++) {
-      if (this.table.readInt32(row, topicColumn.id + i) !== wordOf(bytes, at + 4 * i)) return false;
-    }
-    return true;
   }
 
   /** The topic's overrides as the writer encoded them, for this turn. */

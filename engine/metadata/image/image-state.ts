@@ -2,7 +2,6 @@ import type { NodeId, TopicId, Uuid } from '../../base/brands.ts';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import { ChangeCollector } from './change-collector.ts';
 import { ConfigStore } from './config-store.ts';
-import type { PartitionBlock } from './partition-block.ts';
 import { PartitionStore } from './partition-store.ts';
 import type { BrokerState, ControllerState, ProducerIdsState, TopicState } from './states.ts';
 import { VersionedMap } from './versioned-map.ts';
@@ -41,10 +40,6 @@ export class ImageState {
     this.producerIds = new VersionedMap(log, quiet);
     this.retained = new VersionedMap(log, (key) => changes.retainedChanged(key));
     this.ruleIds = new VersionedMap(log, quiet);
-  }
-
-  committedBlock(topicId: TopicId): PartitionBlock | undefined {
-    return this.partitions.committed(topicId);
   }
 }
 

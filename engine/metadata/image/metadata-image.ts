@@ -43,11 +43,6 @@ export class MetadataImage {
     return this.#transactionStart !== -1;
   }
 
-  /** Records written and not yet committed. */
-  get hasPending(): boolean {
-    return this.#state.log.pendingCount > 0;
-  }
-
   replay(record: MetadataRecord, offset: Offset): void {
     const { log } = this.#state;
     log.beginRecord(offset);

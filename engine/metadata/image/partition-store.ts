@@ -139,11 +139,6 @@ export class PartitionStore implements OverlayStore {
   clearOverlay(): void {
     this.#overlay.clear();
   }
-
-  clearAll(): void {
-    this.#overlay.clear();
-    this.#blocks.clear();
-  }
 }
 
 /** Whether the partition gets another leader, which was neither in sync nor eligible (KIP-966). */

@@ -83,11 +83,6 @@ export class VersionedMap<K, V> implements OverlayStore {
   clearOverlay(): void {
     this.#overlay.clear();
   }
-
-  clearAll(): void {
-    this.#overlay.clear();
-    this.#committed.clear();
-  }
 }
 
 class MapWrite<K, V> implements PendingWrite {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, renameSync } from 'node:fs';
+import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -54,7 +54,7 @@ async function baseOffsets(topic: string, from: number, partitionMaxBytes = 1 <<
 
 const allBatches = Array.from({ length: batchCount }, (_, at) => 5 * at);
 
-await Promise.all([tieredTopic('old', 4), tieredTopic('lost'), tieredTopic('moved')]);
+await Promise.all([tieredTopic('old', 4), tieredTopic('lost'), tieredTopic('moved'), tieredTopic('epochs')]);
 
 test('a consumer reads through the tier into the local log, with any limit', async () => {
   assert.deepEqual(await baseOffsets('old', 0), allBatches);
@@ -152,4 +152,14 @@ test('the tier is read after a move to another directory and a crash', async (t)
   const offsets: number[] = [];
   for await (const { offset } of reader) if (offsets.push(offset) === 50) break;
   assert.deepEqual(offsets, [...offsets.keys()]);
+});
+
+test('a log that has lost its file of leader epochs takes them from the tier, and keeps its records there', async (t) => {
+  await node.kill();
+  for (const directory of [first, second]) rmSync(join(directory, 'epochs-0/leader-epoch-checkpoint'), { force: true });
+  await node.restart();
+  client = await NodeClient.connect(node.port, t);
+  await until(() => node.lines.some((line) => line.includes('lost epochs were taken from the tier')));
+  assert.deepEqual(await baseOffsets('epochs', 0), allBatches);
+  assert.equal((await lookUp(client.wire, 'epochs', 0, -2)).leaderEpoch, 0);
 });

@@ -9,6 +9,7 @@ import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describ
 import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
+import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { bytes, joining } from '../support/apache/group-listener.ts';
 import { isTopicMade } from '../support/clients/calls.ts';
@@ -90,6 +91,14 @@ async function sizeOf(port: number, topic: string): Promise<bigint> {
   return topics.flatMap(({ partitions }) => partitions).reduce((sum, { partitionSize }) => sum + partitionSize, 0n);
 }
 
+/** How many partitions of `__transaction_state` do not tell a consumer where they end. */
+async function unknownEnds(port: number): Promise<number> {
+  const partitions = [0, 1, 2].map((partitionIndex) => ({ partitionIndex, timestamp: -1n }));
+  const request = { replicaId: -1, topics: [{ name: '__transaction_state', partitions }] };
+  const { topics } = await callOnce<ListOffsetsResponse>(port, apiKey.ListOffsets, 7, request);
+  return topics[0]!.partitions.filter((each) => each.errorCode === errorCode.OFFSET_NOT_AVAILABLE).length;
+}
+
 function grownFrom(before: bigint, port: number, topic: string): Promise<bigint> {
   return eventually(async () => {
     const size = await sizeOf(port, topic);
@@ -139,6 +148,7 @@ for (const program of ['millrace', 'apache'] as const) {
     const answers: string[] = [];
     for (const [, request] of requests) answers.push(await answerOnceLoaded(request, portAfter));
     assert.deepEqual(answers, expected[program]);
+    assert.equal(await unknownEnds(portAfter), 1);
     await cluster.node(follower).start();
     for (const [, request] of requests) {
       await eventually(async () => ((await request(portAfter)) === 0 ? true : undefined), 'success with two replicas');

@@ -4,17 +4,21 @@ import type { PartitionCatalogue } from './partition-catalogue.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 
+type KnownEpochs = Pick<LogView, 'epochs' | 'logStartOffset' | 'localLogStartOffset'>;
+
 /**
  * The epochs of tiered records that lie before the log's first epoch, if any. A log whose `leader-epoch-checkpoint` is
  * missing or damaged rebuilds only the epochs on disk, and would take its tiered segments for those of another history.
  * Where the tier has several histories, the one with the later epoch has replaced the others.
  */
-export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: LogView): EpochStart[] {
+export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: KnownEpochs): EpochStart[] {
   const { logStartOffset, localLogStartOffset, epochs } = view;
-  if (catalogue === undefined || epochs.length === 0) return [];
+  if (catalogue === undefined) return [];
+  // A follower with no records on disk has no epoch at all.
+  const first = epochs[0] ?? { epoch: Number.POSITIVE_INFINITY, startOffset: localLogStartOffset };
   const found: EpochStart[] = [];
-  let lastEpoch = epochs[0].epoch;
-  for (let nextOffset = Math.min(epochs[0].startOffset, localLogStartOffset); nextOffset > logStartOffset; ) {
+  let lastEpoch = first.epoch;
+  for (let nextOffset = Math.min(first.startOffset, localLogStartOffset); nextOffset > logStartOffset; ) {
     const entry = epochBefore(catalogue, nextOffset, lastEpoch);
     if (entry === undefined) break;
     if (found.at(-1)?.epoch === entry.epoch) found.pop();
@@ -23,6 +27,14 @@ export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: LogV
     found.push({ epoch: lastEpoch, startOffset: nextOffset });
   }
   return found.reverse();
+}
+
+/** The log as reads must see it. Only a leader takes its lost epochs back, and not before its next round. */
+export function withLostEpochs<Log extends KnownEpochs>(catalogue: PartitionCatalogue | undefined, log: Log): Log {
+  const lost = lostEpochs(catalogue, log);
+  const last = lost.at(-1);
+  if (last === undefined) return log;
+  return { ...log, epochs: [...lost, ...log.epochs.filter(({ epoch }) => epoch > last.epoch)] };
 }
 
 /** The latest epoch up to `lastEpoch` that has the record before `nextOffset`, and how far back the tier has it. */

@@ -4,11 +4,13 @@ import { parseEpochs } from '../../log/epoch-checkpoint.ts';
 import { noSuchOffset, type OffsetAndTimestamp } from '../../log/offset-lookup.ts';
 import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
 import type { Link } from '../link.ts';
+import { withLostEpochs } from '../lost-epochs.ts';
 import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';
 import type { TierMetadata } from '../tier-metadata.ts';
 import type { TierParts } from '../tier-parts.ts';
 import { findTime } from './find-time.ts';
 import {
+  type AskingLog,
   ageService,
   type BeginningQuestion,
   beginningService,
@@ -75,27 +77,38 @@ export class TierReads {
     link.serveAsync(timeService, (question) => this.time(question));
     link.serveAsync(beginningService, (question) => this.beginning(question));
     link.serveAsync(highestService, async (log) => {
-      return metadata.isReady ? { offset: metadata.partition(log)?.highestOffset(log) ?? -1 } : loading;
+      return metadata.isReady ? { offset: metadata.partition(log)?.highestOffset(this.whole(log)) ?? -1 } : loading;
     });
     link.serveAsync(ageService, async ({ log, offset }) => {
       if (!metadata.isReady) return loading;
-      return { timestampMs: metadata.partition(log)?.next(offset, log)?.segment.maxTimestampMs ?? -1 };
+      return { timestampMs: metadata.partition(log)?.next(offset, this.whole(log))?.segment.maxTimestampMs ?? -1 };
     });
   }
 
+  private whole(log: AskingLog): AskingLog {
+    return withLostEpochs(this.host.metadata.partition(log), log);
+  }
+
+  /** The log with all its epochs. The catalogue catches up first if it lacks the offset. */
+  private async caughtUp(log: AskingLog, offset: number): Promise<AskingLog> {
+    const { metadata } = this.host;
+    if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);
+    return this.whole(log);
+  }
+
   private async page(question: PageQuestion): Promise<ReadPage | ReadRefusal> {
-    const { log, offset } = question;
+    const { offset } = question;
     const { metadata, counts, health } = this.host;
     if (this.limiter.isThrottled) return { refusal: 'throttled' };
-    return this.limited(log, 'fetchErrors', async () => {
-      if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);
+    return this.limited(question.log, 'fetchErrors', async () => {
+      const log = await this.caughtUp(question.log, offset);
       const catalogue = metadata.partition(log);
       const first = segmentWith(catalogue, log, offset);
       if (catalogue === undefined || first === undefined) return { refusal: 'absent' };
       if (this.limiter.isThrottled) return { refusal: 'throttled' };
       counts.add(log.topic, 'fetchRequests', 1);
       try {
-        const page = await readPage(this.reader, catalogue, first, question);
+        const page = await readPage(this.reader, catalogue, first, { ...question, log });
         counts.add(log.topic, 'fetchBytes', page.bytes.length);
         health.worked('read');
         return page;
@@ -109,13 +122,10 @@ export class TierReads {
   }
 
   private time(question: TimeQuestion): Promise<OffsetAndTimestamp | ReadRefusal> {
-    const { log } = question;
-    const { metadata } = this.host;
-    return this.limited(log, 'fetchErrors', async () => {
-      const lastOffset = log.localLogStartOffset - 1;
-      if (segmentWith(metadata.partition(log), log, lastOffset) === undefined) await metadata.catchUp(log);
-      const catalogue = metadata.partition(log);
-      return catalogue === undefined ? noSuchOffset : findTime(this.reader, this.host, catalogue, question);
+    return this.limited(question.log, 'fetchErrors', async () => {
+      const log = await this.caughtUp(question.log, question.log.localLogStartOffset - 1);
+      const catalogue = this.host.metadata.partition(log);
+      return catalogue === undefined ? noSuchOffset : findTime(this.reader, this.host, catalogue, { ...question, log });
     });
   }
 

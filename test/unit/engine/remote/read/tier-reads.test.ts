@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { lookupTimestamp } from '#engine/log/offset-lookup.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type OffsetOrError, partOf } from '#engine/replica/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
@@ -126,4 +127,22 @@ test('reads beyond the limits of the node wait, and a look-up ends at its time l
   resolve(null);
   for (const offset of [2, 1, 0]) assert.equal((await stage.take(partition, offset, { waitMs: 400 })).from, offset);
   assert.deepEqual(answers, [errorCode.REQUEST_TIMED_OUT]);
+});
+
+test('a replica that knows only the leader epochs on its disk finds its records in the tier', async () => {
+  for (const epoch of [null, 0, 3]) {
+    const stage = new TierStage();
+    for (const from of [0, 5]) await stage.addSegment(batches(from, 5, { timestampMs: 1 }));
+    const partition = await stage.partition([]);
+    if (epoch !== null) partition.log.assignEpoch(epoch);
+    for (const offset of [0, 7]) assert.equal((await stage.take(partition, offset)).from, offset);
+    const found: unknown[] = [];
+    for (const at of [0, lookupTimestamp.latestTiered]) {
+      stage.reads.lookUp(partition, at, 300, (one) => found.push(typeof one === 'number' ? one : one.offset));
+      await stage.pass(20);
+    }
+    stage.reads.timeAround(partition, 2, (timestampMs) => found.push(timestampMs));
+    await stage.pass(20);
+    assert.deepEqual(found, [0, 9, 1]);
+  }
 });

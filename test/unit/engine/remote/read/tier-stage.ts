@@ -93,9 +93,9 @@ export class TierStage {
   }
 
   /** A replica whose local log begins behind the segments. It has only what reads use of a partition. */
-  async partition(): Promise<Partition> {
+  async partition(known = epochs): Promise<Partition> {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
-    const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs, producerSnapshot: null };
+    const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs: known, producerSnapshot: null };
     await completed((done) => log.beginWith(beginning, done));
     return { identity, log, watches: new Watches(), isOnline: true, readError: () => 0 } as unknown as Partition;
   }

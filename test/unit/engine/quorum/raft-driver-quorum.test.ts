@@ -99,7 +99,7 @@ function turnBitOfSnapshots(disks: readonly SimulatedDisk[], times: number): { l
       read(file, position, into, isPartial, (error, count) => {
         if (error === null && count > 100 && file.path.endsWith('.checkpoint') && turned.left > 0) {
           turned.left -= 1;
-          // The last byte of a batch: its CRC does not cover the first ones.
+          // The CRC covers the last byte of a batch, but not its first ones.
           into[count - 1]! ^= 1;
         }
         done(error, count);

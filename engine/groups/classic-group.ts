@@ -6,6 +6,7 @@ import type { GroupMetadataValue } from '../protocol/generated/group-metadata-va
 import type { Init } from '../protocol/types.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';
 import type { ConsumerGroupState } from './consumer/consumer-group.ts';
+import { issuedAtMs } from './member-uuids.ts';
 import { consumerProtocolType, subscribedTopics } from './subscribed-topics.ts';
 
 /**
@@ -76,6 +77,8 @@ export class ClassicGroup {
   readonly #pendingJoins = new Map<string, Deadline>();
   readonly #usage: GroupUsage;
   readonly #staticMembers = new Map<string, string>();
+  /** The latest time in the id of a static member. The next id gets a later one, wherever the clock is set. */
+  lastIssuedMs = 0;
   /** How many members support each protocol. */
   readonly #supporters = new Map<string, number>();
 
@@ -152,7 +155,12 @@ export class ClassicGroup {
     if (instanceId !== null) {
       const known = this.#staticMembers.get(instanceId);
       if (known === undefined) return errorCode.UNKNOWN_MEMBER_ID;
-      if (known !== memberId) return errorCode.FENCED_INSTANCE_ID;
+      if (known !== memberId) {
+        // A later id is one that an earlier coordinator gave out and never recorded. No process has replaced that one.
+        const isLater =
+          (issuedAtMs(memberId, instanceId) ?? 0) > (issuedAtMs(known, instanceId) ?? Number.POSITIVE_INFINITY);
+        return isLater ? errorCode.UNKNOWN_MEMBER_ID : errorCode.FENCED_INSTANCE_ID;
+      }
     }
     return this.members.has(memberId) ? 0 : errorCode.UNKNOWN_MEMBER_ID;
   }
@@ -313,6 +321,8 @@ export class ClassicGroup {
   }
 
   #take(member: ClassicMember): void {
+    const { instanceId } = member.membership;
+    if (instanceId !== null) this.lastIssuedMs = Math.max(this.lastIssuedMs, issuedAtMs(member.id, instanceId) ?? 0);
     this.members.set(member.id, member);
     this.#usage.bytes += ownBytesOf(member);
     this.#count(member.protocols, 1);

@@ -184,7 +184,8 @@ function hasRoom(context: GroupContext, group: ClassicGroup, memberId: string): 
 
 function joinNew(context: GroupContext, group: ClassicGroup, joining: Joining): void {
   const { instanceId, caller, waiter } = joining;
-  const id = `${instanceId ?? caller.clientId}-${context.newUuid()}`;
+  const timeMs = instanceId === null ? undefined : Math.max(context.now.wallMs, group.lastIssuedMs + 1);
+  const id = `${instanceId ?? caller.clientId}-${context.newUuid(timeMs)}`;
   if (instanceId !== null) {
     const replaced = group.staticMemberId(instanceId);
     if (replaced === undefined) addMember(context, group, id, joining);

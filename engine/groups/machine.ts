@@ -79,7 +79,7 @@ export class GroupMachine
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;
   readonly settings: (groupId: string) => GroupConfigSources;
   readonly topics: GroupTopics;
-  readonly newUuid: () => string;
+  readonly newUuid: (timeMs?: number) => string;
   readonly newMemberId: () => string;
   readonly count: (event: GroupEvent, times: number) => void;
   now: Moment = { monotonicMs: 0, wallMs: 0 };

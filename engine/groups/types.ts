@@ -131,8 +131,8 @@ export interface GroupMachineOptions {
   readonly topics: GroupTopics;
   /** Read again with every event that needs it, because some keys change while the broker runs. */
   readonly config: () => GroupConfig;
-  /** A random uuid as text, for members' ids. */
-  readonly newUuid: () => string;
+  /** A uuid as text, for members' ids: random, or one that tells `timeMs`. */
+  readonly newUuid: (timeMs?: number) => string;
   /** An id for a member of the consumer protocol. */
   readonly newMemberId: () => string;
   readonly consumerConfig: (groupId: string) => ConsumerGroupConfig;

@@ -1,13 +1,13 @@
 import type { CompressionCodec } from '../../base/codec.ts';
-import type { Random } from '../../base/random.ts';
 import { offsetsTopic } from '../../broker/group-questions.ts';
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '../../groups/group-records.ts';
 import { GroupMachine } from '../../groups/machine.ts';
+import { memberUuid } from '../../groups/member-uuids.ts';
 import type { GroupConfig, GroupEvent, GroupMessage, GroupResult } from '../../groups/types.ts';
 import type { GroupGauge } from '../../metrics/cell-layout.ts';
 import type { GroupApi, GroupCall, GroupReplies } from '../../protocol/group-calls.ts';
 import type { ShareStateClient } from '../../protocol/share-state.ts';
-import { randomUuid as randomKafkaUuid } from '../../protocol/uuid.ts';
+import { randomUuid } from '../../protocol/uuid.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment } from '../shard-start.ts';
@@ -54,8 +54,8 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
           config: () => groupConfig(config),
           consumerConfig: (groupId) => consumerGroupConfig(config, options.configsOf(groupId)),
           settings: (groupId) => ({ own: options.configsOf(groupId), broker: config.effective.values }),
-          newUuid: () => randomUuid(random),
-          newMemberId: () => randomKafkaUuid(random),
+          newUuid: (timeMs) => memberUuid(random, timeMs),
+          newMemberId: () => randomUuid(random),
           count,
         }),
       encode: encodeGroupRecord,
@@ -126,14 +126,4 @@ function groupConfig(config: ShardConfig): GroupConfig {
     offsetsRetentionMs: config.number('offsets.retention.minutes') * minuteMs,
     retentionCheckIntervalMs: config.number('offsets.retention.check.interval.ms'),
   };
-}
-
-/** A random uuid (version 4) as text, as Java prints it. */
-function randomUuid(random: Random): string {
-  const bytes = new Uint8Array(16);
-  random.fill(bytes);
-  bytes[6] = (bytes[6]! & 0x0f) | 0x40;
-  bytes[8] = (bytes[8]! & 0x3f) | 0x80;
-  const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }

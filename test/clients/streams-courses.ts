@@ -302,9 +302,11 @@ export class StreamsCourse {
       { taskEndOffsets: [report] },
       { rackId: `r${random.below(2)}` },
     ];
-    const answer = await this.twins.beat({ ...thread.heartbeat(), ...extra[random.below(24)] });
+    const beat = { ...thread.heartbeat(), ...extra[random.below(24)] };
+    // Only Apache Kafka refuses a static member that joins again under its own id (docs/compatibility.md).
+    if (beat.memberEpoch === 0 && thread.identity.instanceId !== null) return this.leave(thread);
+    const answer = await this.twins.beat(beat);
     if (answer.errorCode === errorCode.FENCED_MEMBER_EPOCH) thread.loseAll();
-    else if (answer.errorCode === errorCode.UNRELEASED_INSTANCE_ID) await this.leave(thread);
     else if (answer.errorCode === 0 && !random.oneIn(15)) thread.hear(answer);
   }
 

@@ -6,6 +6,11 @@ import { describeFailure, range, runSeeds } from './run-seeds.ts';
 test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t) =>
   assertSeedsHold(t, range(1, 100), { withData: true }));
 
+test('static members whose ids were lost with their coordinator are not fenced', async () => {
+  const { failures } = await runSeeds([737_686], () => {}, { withData: true });
+  assert.deepEqual(failures.map(describeFailure), []);
+});
+
 test('a generation has one assignment, also if its record is lost with a second coordinator', async () => {
   const { failures } = await runSeeds([514_576], () => {}, { withData: true });
   assert.deepEqual(failures.map(describeFailure), []);

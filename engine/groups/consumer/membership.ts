@@ -70,7 +70,8 @@ export function joinAsInstance(
   const before = group.memberOfInstance(instanceId);
   if (before === undefined) return group.members.get(memberId) ?? newMember(memberId);
   if (!isClassic && before.classic === null && before.epoch !== restartingEpoch) {
-    return unreleasedInstance(memberId, before);
+    // The member itself joins again if it missed the answer, or was fenced.
+    return before.id === memberId ? before : unreleasedInstance(memberId, before);
   }
   const member = { ...before, id: memberId, epoch: 0, previousEpoch: 0 };
   const target = targetOf(group, before.id);

@@ -32,9 +32,8 @@ export function findMember(
   }
   const before = instanceId === null ? undefined : group.memberOfInstance(instanceId);
   if (before !== undefined) {
-    return before.epoch === restartingEpoch
-      ? takePlace(served, before, memberId)
-      : unreleasedInstance(memberId, before);
+    if (before.epoch === restartingEpoch) return takePlace(served, before, memberId);
+    if (before.id !== memberId) return unreleasedInstance(memberId, before);
   }
   const known = group.members.get(memberId);
   if (known !== undefined) return known;

@@ -47,6 +47,15 @@ test('a member is removed when its session ends, or when it does not give tasks 
   }
 });
 
+test('a static member that joins again under its own id gets its tasks, and another one with its instance id is refused', () => {
+  const world = new StreamsWorld();
+  const join = (name: string) => world.call(world.heartbeatOf(world.thread(name, 'i').heartbeat())).response;
+  const [first, again] = [join('a'), join('a')];
+  assert.equal(first.activeTasks?.length, 2);
+  assert.deepEqual([again.memberEpoch, again.activeTasks], [first.memberEpoch, first.activeTasks]);
+  assert.equal(join('b').errorCode, errorCode.UNRELEASED_INSTANCE_ID);
+});
+
 test('a member that has missed an answer is told its tasks again', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { moveLimits } from '#engine/base/partition-limits.ts';
 import { completed } from '#engine/base/promised.ts';
-import { futureDirectoryName, partitionMetadataFileName } from '#engine/log/file-names.ts';
+import { fileSuffix, futureDirectoryName, offsetFileName, partitionMetadataFileName } from '#engine/log/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { batchesOf } from '../../../support/worlds/compaction-model.ts';
@@ -110,7 +110,7 @@ test('files in the place of the copy that are no log of the partition are replac
     const directory = `d${target}/${futureDirectoryName(clusterTopic, 0, partition().identity.topicId)}`;
     await completed((done) => disk.makeDirectory(directory, done));
     await completed((done) => disk.replaceFile(`${directory}/${partitionMetadataFileName}`, Buffer.from(text), done));
-    await completed((done) => disk.replaceFile(`${directory}/${'0'.repeat(20)}.log`, testBatch(), done));
+    await completed((done) => disk.replaceFile(`${directory}/${offsetFileName(0, fileSuffix.log)}`, testBatch(), done));
     await begin();
     await moved();
     assert.deepEqual(await batches(), before);
@@ -121,7 +121,7 @@ test('a damaged batch is not copied: the log stays and serves, and the move goes
   const { cluster, partition, source, send, batches, begin, moved, logged } = await start();
   await send(3);
   const before = await batches();
-  const path = `d${source}/${clusterTopic}-0/${'0'.repeat(20)}.log`;
+  const path = `d${source}/${clusterTopic}-0/${offsetFileName(0, fileSuffix.log)}`;
   cluster.turnBit(1, path, 700);
   await begin();
   await cluster.run(2 * moveLimits.retryMs + 1000);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
-import { delayFileName } from '#engine/log/file-names.ts';
+import { delayFileName, fileSuffix, offsetFileName } from '#engine/log/file-names.ts';
 import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
@@ -126,7 +126,7 @@ test('a waiting record that is damaged on disk is not delivered, and those of ot
   await send([{ value: 'damaged', afterMs: 300 }]);
   await send([{ value: 'whole', afterMs: 300 }]);
   await cluster.run(10);
-  const path = `${clusterTopic}-0/${'0'.repeat(20)}.log`;
+  const path = `${clusterTopic}-0/${offsetFileName(0, fileSuffix.log)}`;
   cluster.turnBit(1, path, Buffer.from(cluster.disks.get(1)!.contents()[path]!).indexOf('damaged'));
   await cluster.run(2000, 10);
   const { records } = await cluster.fetchAndWait(1, 0, 1, '');

@@ -6,12 +6,14 @@ import { describeFailure, range, runSeeds } from './run-seeds.ts';
 test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t) =>
   assertSeedsHold(t, range(1, 100), { withData: true }));
 
-test('static members whose ids were lost with their coordinator are not fenced', async () => {
-  const { failures } = await runSeeds([737_686], () => {}, { withData: true });
-  assert.deepEqual(failures.map(describeFailure), []);
-});
+const foundFaults = [
+  [737_686, 'static members whose ids were lost with their coordinator are not fenced'],
+  [514_576, 'a generation has one assignment, also if its record is lost with a second coordinator'],
+] as const;
 
-test('a generation has one assignment, also if its record is lost with a second coordinator', async () => {
-  const { failures } = await runSeeds([514_576], () => {}, { withData: true });
-  assert.deepEqual(failures.map(describeFailure), []);
-});
+for (const [seed, name] of foundFaults) {
+  test(name, async () => {
+    const { failures } = await runSeeds([seed], () => {}, { withData: true });
+    assert.deepEqual(failures.map(describeFailure), []);
+  });
+}

@@ -96,20 +96,42 @@ export async function lateStories(client: Client): Promise<unknown[]> {
   return told;
 }
 
+const replacedClient = 'replaced in its last epoch';
+
+/** Where we differ on purpose: what an older epoch is told in the last one, and the epoch of a client that begins then. */
+export async function lastEpochDifferences(client: Client): Promise<number[]> {
+  const producer = new RawProducer(client, replacedClient, topic);
+  const last = await producer.init();
+  const older = await producer.init({ ...last, producerEpoch: lastEpoch - 2 });
+  await producer.add(last, [0]);
+  return [older.errorCode, (await producer.init()).producerEpoch];
+}
+
 /** Ids that are used at random, and their epochs before. Transactions of a hasty one time out at once. */
-const randomIds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as const;
+const randomKinds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as const;
+
+const stepsPerCourse = 200;
+
+/** An id passes its last epoch only once, so each course has ids of its own. */
+function idsOfCourses(courses: number): (readonly [string, number])[][] {
+  return Array.from({ length: courses }, (_, course) =>
+    Object.entries(randomKinds).map(([kind, epoch]) => [`${kind} ${course}`, epoch] as const),
+  );
+}
 
 /** The epochs that transactional ids have before the stories begin. */
-export const storedEpochs: Readonly<Record<string, number>> = {
-  ...randomIds,
-  ...Object.fromEntries(lateClients.map((id) => [id, lastEpoch - 1])),
-};
+export function storedEpochs(courses: number): Readonly<Record<string, number>> {
+  const nearTheEnd = [...lateClients, replacedClient].map((id) => [id, lastEpoch - 1]);
+  return Object.fromEntries([...idsOfCourses(courses).flat(), ...nearTheEnd]);
+}
 
 interface Answer {
   readonly errorCode: number;
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
 }
+
+const nothing = ['nothing', { errorCode: 0 }] as const;
 
 /** One transactional id, with the identities that its clients were given. */
 class RandomClient {
@@ -121,11 +143,13 @@ class RandomClient {
   private readonly producerIds: bigint[] = [];
   /** Identities that have ended a transaction in the older protocol. */
   private readonly keptEpochs = new Set<string>();
+  /** What the coordinator had after the last step. */
+  private recorded = { transactionState: 'Empty', producerEpoch: -1 };
 
   constructor(producer: RawProducer, random: SeededRandom) {
     this.producer = producer;
     this.random = random;
-    this.isHasty = producer.transactionalId === 'hasty';
+    this.isHasty = producer.transactionalId.startsWith('hasty');
   }
 
   async step(): Promise<string> {
@@ -135,11 +159,13 @@ class RandomClient {
     const identity = this.identities[known - back];
     const [what, answer] = identity === undefined ? await this.begin({}) : await this.continue(identity);
     const told = this.told(answer);
-    if (this.isHasty) {
-      await until(async () => !/Ongoing|Prepare/.test(await this.producer.state()), 'the transaction has timed out');
-    }
+    await until(async () => {
+      this.recorded = await this.producer.describe();
+      return !(this.isHasty ? /Ongoing|Prepare/ : /Prepare/).test(this.recorded.transactionState);
+    }, 'the transaction has ended');
     const by = identity === undefined ? '' : ` by ${this.name(identity)}`;
-    return `${this.producer.transactionalId}: ${what}${by}: ${told}`;
+    const { transactionState, producerEpoch } = this.recorded;
+    return `${this.producer.transactionalId}: ${what}${by}: ${told}; now ${transactionState} in ${producerEpoch}`;
   }
 
   private begin(identity: Partial<Identity>): Promise<readonly [string, Answer]> {
@@ -152,13 +178,20 @@ class RandomClient {
     const isCommit = random.oneIn(2);
     const end = isCommit ? 'commit' : 'abort';
     const codes = (found: readonly number[]): Answer => ({ errorCode: found[0]! });
-    switch (random.below(12)) {
+    const choice = random.below(12);
+    const isLast = this.recorded.producerEpoch === lastEpoch;
+    const isOpen = this.recorded.transactionState === 'Ongoing';
+    // We differ on purpose if the coordinator aborts in the last epoch: for a client that begins, or after a time-out.
+    if (isLast && (choice < 3 ? isOpen : choice < 7 && this.isHasty)) return nothing;
+    switch (choice) {
       case 0:
         return ['a new client: init', (await this.begin({}))[1]];
       case 1:
-      case 2:
-        // Apache Kafka fails if this is sent again after the last epoch was given out: UNKNOWN_SERVER_ERROR.
-        return identity.producerEpoch === lastEpoch - 1 ? this.begin({}) : this.begin(identity);
+      case 2: {
+        // Apache Kafka fails on an older epoch once it has reached the last one: UNKNOWN_SERVER_ERROR.
+        const reachesLast = isLast || (isOpen && this.recorded.producerEpoch === lastEpoch - 1);
+        return reachesLast && identity.producerEpoch < lastEpoch ? this.begin({}) : this.begin(identity);
+      }
       case 3:
         return [`add ${partitions}`, codes(await producer.add(identity, partitions))];
       case 4:
@@ -175,7 +208,7 @@ class RandomClient {
         return [`${end} without epochs`, await producer.end(identity, isCommit, 4)];
       default:
         // Apache Kafka takes this for a repeated request, and we refuse it on purpose.
-        if (this.mayHaveOlderSuccessor(identity)) return ['nothing', { errorCode: 0 }];
+        if (this.mayHaveOlderSuccessor(identity)) return nothing;
         return [end, await producer.end(identity, isCommit)];
     }
   }
@@ -198,10 +231,12 @@ class RandomClient {
   }
 }
 
-export async function randomSteps(client: Client, seed: number, count: number): Promise<string[]> {
+export async function randomSteps(client: Client, seed: number, courses: number): Promise<string[]> {
   const random = new SeededRandom(seed);
-  const clients = Object.keys(randomIds).map((id) => new RandomClient(new RawProducer(client, id, topic), random));
   const told: string[] = [];
-  while (told.length < count) told.push(await clients[random.below(clients.length)]!.step());
+  for (const ids of idsOfCourses(courses)) {
+    const clients = ids.map(([id]) => new RandomClient(new RawProducer(client, id, topic), random));
+    for (let step = 0; step < stepsPerCourse; step++) told.push(await clients[random.below(clients.length)]!.step());
+  }
   return told;
 }

@@ -13,10 +13,19 @@ import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { RawProducer } from '../support/clients/raw-producer.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
+import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { storeEpochs } from '../support/samples/stored-epochs.ts';
-import { lateStories, randomSteps, refusals, storedEpochs, stories, topic } from './transaction-stories.ts';
+import {
+  lastEpochDifferences,
+  lateStories,
+  randomSteps,
+  refusals,
+  storedEpochs,
+  stories,
+  topic,
+} from './transaction-stories.ts';
 
 const properties = {
   'offsets.topic.replication.factor': '1',
@@ -26,6 +35,8 @@ const properties = {
   'group.initial.rebalance.delay.ms': '0',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '10',
 };
+
+const courses = byLength(10, 100);
 
 /** The records of the transaction topic, without times. Those of different ids may lie in any order. */
 async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -42,7 +53,7 @@ async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly s
     return isComplete();
   }, 'all records are read');
   const byId = Map.groupBy(records, (record): string => JSON.parse(record).transactionalId);
-  for (const id of Object.keys(storedEpochs)) byId.delete(id);
+  for (const id of Object.keys(storedEpochs(courses))) byId.delete(id);
   return byId;
 }
 
@@ -54,7 +65,7 @@ test('the coordinator answers and records what that of Apache Kafka does', async
   {
     await using client = await connect({ bootstrap: ours.bootstrap });
     await client.admin.createTopic({ name: topic, partitions: 3, replicationFactor: 1 });
-    await storeEpochs(ours.bootstrap, storedEpochs);
+    await storeEpochs(ours.bootstrap, storedEpochs(courses));
   }
   await ours.stop();
   cpSync(directory, logDirectory, { recursive: true });
@@ -72,13 +83,21 @@ test('the coordinator answers and records what that of Apache Kafka does', async
         records: await recordsOf(client),
         refusals: await refusals(client),
         late: await lateStories(client),
-        random: await randomSteps(client, seed, 200),
+        random: await randomSteps(client, seed, courses),
       };
     }),
   );
   assert.deepEqual(actual, expected);
   const toldToFenced = await Promise.all([ours, theirs].map(({ bootstrap }) => commitOfFenced(bootstrap)));
   assert.deepEqual(toldToFenced, [errorCode.PRODUCER_FENCED, 0], 'the difference that docs/compatibility.md names');
+  const differences = [ours, theirs].map(async ({ bootstrap }) => {
+    await using client = await connect({ bootstrap });
+    return await lastEpochDifferences(client);
+  });
+  assert.deepEqual(await Promise.all(differences), [
+    [errorCode.PRODUCER_FENCED, 0],
+    [errorCode.UNKNOWN_SERVER_ERROR, 1],
+  ]);
 });
 
 /** What a fenced producer is told after its successor has committed in the older protocol. */

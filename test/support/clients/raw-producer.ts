@@ -102,10 +102,14 @@ export class RawProducer {
     }
   }
 
-  async state(): Promise<string> {
+  async describe() {
     const request = { transactionalIds: [this.transactionalId] };
     const { transactionStates } = await this.client.call(apiKey.DescribeTransactions, request, this.options);
-    return transactionStates[0]!.transactionState;
+    return transactionStates[0]!;
+  }
+
+  async state(): Promise<string> {
+    return (await this.describe()).transactionState;
   }
 }
 

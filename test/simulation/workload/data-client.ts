@@ -90,6 +90,12 @@ export class DataClient {
     this.#client(to).send(21, 2, writer.toBytes(), produceTimeoutMs, () => {});
   }
 
+  /** The next request to this node makes a new connection. */
+  disconnect(from: number): void {
+    this.#clients.get(from)?.close();
+    this.#clients.delete(from);
+  }
+
   #client(to: number): RpcClient {
     let client = this.#clients.get(to);
     if (client === undefined) {

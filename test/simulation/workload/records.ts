@@ -89,8 +89,9 @@ export class Records {
     }
   }
 
-  /** One batch to this node. */
+  /** One batch to this node, over a new connection: nothing tells an idle one that a power cut has ended it. */
   produceAt(nodeId: number, index: number, answered: (code: number) => void): void {
+    this.#client.disconnect(nodeId);
     const values = this.#newValues();
     const records = batchOf(values, firstBriefProducer + this.#next, 0);
     this.#send(index, this.#partitions[index]!, values, records, answered, nodeId);

@@ -88,21 +88,19 @@ test('the coordinator answers and records what that of Apache Kafka does', async
     }),
   );
   assert.deepEqual(actual, expected);
-  const toldToFenced = await Promise.all([ours, theirs].map(({ bootstrap }) => commitOfFenced(bootstrap)));
-  assert.deepEqual(toldToFenced, [errorCode.PRODUCER_FENCED, 0], 'the difference that docs/compatibility.md names');
+  // The differences that docs/compatibility.md names.
   const differences = [ours, theirs].map(async ({ bootstrap }) => {
     await using client = await connect({ bootstrap });
-    return await lastEpochDifferences(client);
+    return { toldToFenced: await commitOfFenced(client), inLastEpoch: await lastEpochDifferences(client) };
   });
   assert.deepEqual(await Promise.all(differences), [
-    [errorCode.PRODUCER_FENCED, 0],
-    [errorCode.UNKNOWN_SERVER_ERROR, 1],
+    { toldToFenced: errorCode.PRODUCER_FENCED, inLastEpoch: [errorCode.PRODUCER_FENCED, 0] },
+    { toldToFenced: 0, inLastEpoch: [errorCode.UNKNOWN_SERVER_ERROR, 1] },
   ]);
 });
 
 /** What a fenced producer is told after its successor has committed in the older protocol. */
-async function commitOfFenced(bootstrap: string): Promise<number> {
-  await using client = await connect({ bootstrap });
+async function commitOfFenced(client: Client): Promise<number> {
   const producer = new RawProducer(client, 'replaced by an older one', topic);
   const [first, second] = [await producer.init(), await producer.init()];
   await producer.add(second, [0]);

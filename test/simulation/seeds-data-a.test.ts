@@ -10,6 +10,7 @@ const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],
   [514_576, 'a generation has one assignment, also if its record is lost with a second coordinator'],
   [757_633, 'a record wakes all replicas, also at a leader that no client has asked since its power cut'],
+  [795_025, 'a paused node with a failed disk starts again while it writes a snapshot'],
 ] as const;
 
 for (const [seed, name] of foundFaults) {

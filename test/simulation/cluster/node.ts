@@ -53,8 +53,6 @@ export class SimulatedNode {
   readonly #random: SeededRandom;
   readonly #nodeOf: (id: number) => SimulatedNode;
   #lives = 0;
-  #hits = 0;
-  #hitsBefore = 0;
   #lastEnd: Offset = 0;
   #previousBrokerEpoch = -1;
   life: ProcessLife | null = null;
@@ -75,7 +73,7 @@ export class SimulatedNode {
     this.#nodeOf = nodeOf;
     this.#random = world.chance();
     this.disk = new MachineDisk(`/node${id}`, world.scheduler, world.chance(), setup.disk, (what) => {
-      this.#hits++;
+      if (this.life !== null) this.life.hasFeltDiskFault = true;
       world.coverage.count(`${what}, felt`);
       world.trace.note(`${id}: ${what}`);
     });
@@ -110,7 +108,6 @@ export class SimulatedNode {
     this.#network.powerOn(this.id);
     const life = new ProcessLife(this.id, ++this.#lives);
     this.life = life;
-    this.#hitsBefore = this.#hits;
     this.disk.rotDue = 0;
     this.#world.trace.note(`${this.id}: starts, life ${life.number}`);
     this.#open(life).catch((error: unknown) => {
@@ -261,9 +258,12 @@ export class SimulatedNode {
     return data;
   }
 
-  /** Only what was done to its disk is a reason for a node to end by itself. */
+  /**
+   * Only what was done to its disk is a reason for a node to end by itself.
+   * A rejected promise can report the failure of one life after the next has begun.
+   */
   #failed(life: ProcessLife, error: unknown): void {
-    if (!isOfDisk(error) || this.#hits === this.#hitsBefore) {
+    if (!isOfDisk(error) || !life.hasFeltDiskFault) {
       this.#world.trace.note(`${this.id}: fails without a reason: ${String(error)}`);
       this.#world.fail(error);
       return;

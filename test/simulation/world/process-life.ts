@@ -2,6 +2,7 @@
 export class ProcessLife {
   readonly nodeId: number;
   readonly number: number;
+  hasFeltDiskFault = false;
   #isAlive = true;
   #isPaused = false;
   #backlog: (() => void)[] = [];

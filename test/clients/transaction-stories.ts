@@ -133,6 +133,22 @@ interface Answer {
 
 const nothing = ['nothing', { errorCode: 0 }] as const;
 
+/** A step stands here as often as it is drawn. */
+const steps = [
+  'new client',
+  'init',
+  'init',
+  'add',
+  'add as a broker',
+  'add as a broker',
+  'add as a broker',
+  'verify',
+  'end without epochs',
+  'end',
+  'end',
+  'end',
+] as const;
+
 /** One transactional id, with the identities that its clients were given. */
 class RandomClient {
   private readonly producer: RawProducer;
@@ -178,35 +194,34 @@ class RandomClient {
     const isCommit = random.oneIn(2);
     const end = isCommit ? 'commit' : 'abort';
     const codes = (found: readonly number[]): Answer => ({ errorCode: found[0]! });
-    const choice = random.below(12);
+    const step = steps[random.below(steps.length)]!;
     const isLast = this.recorded.producerEpoch === lastEpoch;
     const isOpen = this.recorded.transactionState === 'Ongoing';
     // We differ on purpose if the coordinator aborts in the last epoch: for a client that begins, or after a time-out.
-    if (isLast && (choice < 3 ? isOpen : choice < 7 && this.isHasty)) return nothing;
-    switch (choice) {
-      case 0:
+    const abortsOpen = isOpen && (step === 'new client' || step === 'init');
+    const timesOut = this.isHasty && (step === 'add' || step === 'add as a broker');
+    if (isLast && (abortsOpen || timesOut)) return nothing;
+    switch (step) {
+      case 'new client':
         return ['a new client: init', (await this.begin({}))[1]];
-      case 1:
-      case 2: {
+      case 'init': {
         // Apache Kafka fails on an older epoch once it has reached the last one: UNKNOWN_SERVER_ERROR.
         const reachesLast = isLast || (isOpen && this.recorded.producerEpoch === lastEpoch - 1);
         return reachesLast && identity.producerEpoch < lastEpoch ? this.begin({}) : this.begin(identity);
       }
-      case 3:
+      case 'add':
         return [`add ${partitions}`, codes(await producer.add(identity, partitions))];
-      case 4:
-      case 5:
-      case 6:
+      case 'add as a broker':
         return [`add ${partitions} as a broker`, codes(await producer.addAsBroker(identity, partitions, false))];
-      case 7:
+      case 'verify':
         return [
           `verify ${partitions}`,
           codes(await producer.addAsBroker(identity, partitions, true, 4 + random.below(2))),
         ];
-      case 8:
+      case 'end without epochs':
         this.keptEpochs.add(this.name(identity));
         return [`${end} without epochs`, await producer.end(identity, isCommit, 4)];
-      default:
+      case 'end':
         // Apache Kafka takes this for a repeated request, and we refuse it on purpose.
         if (this.mayHaveOlderSuccessor(identity)) return nothing;
         return [end, await producer.end(identity, isCommit)];

@@ -4,7 +4,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorName } from '../../engine/protocol/errors.ts';
 import { type Identity, RawProducer } from '../support/clients/raw-producer.ts';
 import { until } from '../support/nodes/until.ts';
-import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { pickWeighted, SeededRandom } from '../support/samples/seeded-random.ts';
 import { lastEpoch } from '../support/samples/stored-epochs.ts';
 
 export const topic = 'orders';
@@ -133,21 +133,15 @@ interface Answer {
 
 const nothing = ['nothing', { errorCode: 0 }] as const;
 
-/** A step stands here as often as it is drawn. */
-const steps = [
-  'new client',
-  'init',
-  'init',
-  'add',
-  'add as a broker',
-  'add as a broker',
-  'add as a broker',
-  'verify',
-  'end without epochs',
-  'end',
-  'end',
-  'end',
-] as const;
+const stepWeights = {
+  'new client': 1,
+  init: 2,
+  add: 1,
+  'add as a broker': 3,
+  verify: 1,
+  'end without epochs': 1,
+  end: 3,
+};
 
 /** One transactional id, with the identities that its clients were given. */
 class RandomClient {
@@ -194,7 +188,7 @@ class RandomClient {
     const isCommit = random.oneIn(2);
     const end = isCommit ? 'commit' : 'abort';
     const codes = (found: readonly number[]): Answer => ({ errorCode: found[0]! });
-    const step = steps[random.below(steps.length)]!;
+    const step = pickWeighted(random, stepWeights);
     const isLast = this.recorded.producerEpoch === lastEpoch;
     const isOpen = this.recorded.transactionState === 'Ongoing';
     // We differ on purpose if the coordinator aborts in the last epoch: for a client that begins, or after a time-out.

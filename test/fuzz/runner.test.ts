@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pickWeighted } from '../support/samples/seeded-random.ts';
 import { runRound, runTarget, shareOut } from './support/runner.ts';
-import { type FuzzTarget, pickWeighted } from './support/target.ts';
+import type { FuzzTarget } from './support/target.ts';
 
 /** Fails for about one number in 500, and keeps what it saw. */
 function planted(seen: number[]): FuzzTarget {

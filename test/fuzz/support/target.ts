@@ -36,14 +36,3 @@ export function hex(bytes: Uint8Array): string {
 export function pick<T>(random: SeededRandom, from: readonly T[]): T {
   return from[random.below(from.length)]!;
 }
-
-/** One of `kinds` by weight. */
-export function pickWeighted<T extends string>(random: SeededRandom, kinds: Readonly<Record<T, number>>): T {
-  const names = Object.keys(kinds) as T[];
-  let at = random.below(names.reduce((sum, name) => sum + kinds[name], 0));
-  for (const name of names) {
-    at -= kinds[name];
-    if (at < 0) return name;
-  }
-  return names[0]!;
-}

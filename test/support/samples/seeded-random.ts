@@ -29,3 +29,14 @@ export class SeededRandom implements Random {
     return (mixed ^ (mixed >>> 14)) >>> 0;
   }
 }
+
+/** One of `kinds` by weight. */
+export function pickWeighted<T extends string>(random: SeededRandom, kinds: Readonly<Record<T, number>>): T {
+  const names = Object.keys(kinds) as T[];
+  let at = random.below(names.reduce((sum, name) => sum + kinds[name], 0));
+  for (const name of names) {
+    at -= kinds[name];
+    if (at < 0) return name;
+  }
+  return names[0]!;
+}

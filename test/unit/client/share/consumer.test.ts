@@ -19,7 +19,7 @@ const patiently = { maxWaitMs: patienceMs };
 class Stage {
   nodes: ScriptedBroker[] = [];
   /** By partition. */
-  leaders = [0];
+  leaders: number[] = [];
   /** What the next fetches get of the first partition of their node; after them there are no records. */
   readonly fetches: object[] = [];
   readonly heartbeats: object[] = [];
@@ -63,8 +63,10 @@ class Stage {
   }
 }
 
-async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}) {
+/** The client learns of `leaders` when it connects; of later ones only after a refusal and a pause. */
+async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}, leaders = [0]) {
   const stage = new Stage();
+  stage.leaders = leaders;
   for (const node of [0, 1]) stage.nodes.push(await ScriptedBroker.listen((request) => stage.answer(node, request)));
   const client = await connect({ bootstrap: stage.nodes[0]!.bootstrap, retryBackoffMs: 1 });
   const consumer = client.shareConsumer({ group: 'workers', topics: ['jobs'], ...settings });
@@ -168,8 +170,7 @@ test('a damaged batch is released and told of, and reading goes on', async (t) =
 });
 
 test('with record_limit the leaders are asked one after the other', async (t) => {
-  const { stage, consumer } = await start(t, { acquireMode: 'record_limit', maxRecords: 1 });
-  stage.leaders = [0, 1];
+  const { stage, consumer } = await start(t, { acquireMode: 'record_limit', maxRecords: 1 }, [0, 1]);
   stage.fetches.push(...[0, 1, 2, 3].map((offset) => locked([offset], [offset, offset])));
   const partitions = new Set<number>();
   for (let left = 3; left >= 0; left--) {

@@ -81,12 +81,13 @@ export class SchemaProcesses implements Disposable {
       };
       const failed = (error: Error): void => {
         over();
-        child.kill('SIGKILL');
+        if (child.pid !== undefined) child.kill('SIGKILL');
         reject(error);
       };
       child.on('message', answered).on('exit', ended).on('error', failed);
       const question: SchemaQuestion = { task, longestMs: this.#limits.longestMs };
-      child.send(question);
+      // A process that could not start, or has ended, cannot be sent to: its `error` or `exit` names the cause.
+      if (child.connected) child.send(question, () => {});
     });
   }
 
@@ -118,7 +119,7 @@ export class SchemaProcesses implements Disposable {
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });
-    this.#all.add(child);
+    if (child.pid !== undefined) this.#all.add(child);
     child.once('exit', () => {
       this.#all.delete(child);
       this.#wake(child);

@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { HttpError } from '../../../gateway/http/http-error.ts';
 import type { SchemaTask } from '../../../gateway/registry/schema-tasks.ts';
 import { SchemaProcesses } from '../../../gateway/schema-processes.ts';
 
-function reading(schemaType: 'JSON' | 'PROTOBUF', schema: string): SchemaTask {
+function reading(schemaType: 'JSON' | 'PROTOBUF', schema: string): Extract<SchemaTask, { kind: 'canonical' }> {
   const schemas = [{ schemaType, schema, dependencies: [], key: schema }];
   return { kind: 'canonical', schemas, isNew: true, isNormalized: false };
 }
 
-/** The time that this takes grows with the square of its length. */
-const endless = reading(
-  'PROTOBUF',
-  `syntax = "proto3"; message M { ${Array.from({ length: 60_000 }, (_, index) => `bool f${index}=${index + 20_000};`).join('')} }`,
-);
+const fields = Array.from({ length: 60_000 }, (_, index) => `bool f${index}=${index + 20_000};`);
+const long = reading('PROTOBUF', `syntax = "proto3"; message M { ${fields.join('')} }`);
+/** A fast machine reads the long schema in a tenth of a second, so this task normalizes it 100,000 times. */
+const endless = { ...long, schemas: Array(100_000).fill(long.schemas[0]), isNormalized: true };
 
 function refusedWith(code: number, message: RegExp): (error: unknown) => boolean {
   return (error) => error instanceof HttpError && error.code === code && message.test(error.message);
@@ -65,4 +66,22 @@ test('processes can be closed while a task runs', async () => {
 test('a process that cannot start is no fault of the schema', async () => {
   using processes = new SchemaProcesses({ heapMb: Number.NaN });
   await assert.rejects(processes.run(reading('JSON', '{}')), /^Error: a process for long schemas could not start/);
+});
+
+test('a process that has ended before its task is sent gives the same error', async () => {
+  using processes = new SchemaProcesses({ heapMb: Number.NaN });
+  const slowToSend = {
+    ...reading('JSON', '{}'),
+    get isNew() {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+      return true;
+    },
+  };
+  await assert.rejects(processes.run(slowToSend), /^Error: a process for long schemas could not start/);
+});
+
+test('a lack of descriptors is named as the cause, and a later task is carried out', () => {
+  const script = join(import.meta.dirname, 'schema-task-without-descriptors.ts');
+  const command = ['-c', 'ulimit -n 200 && exec "$0" "$1"', process.execPath, script];
+  assert.equal(execFileSync('bash', command, { encoding: 'utf8' }), 'EMFILE {}\n');
 });

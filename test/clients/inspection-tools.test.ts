@@ -5,6 +5,7 @@ import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
+import { run as features } from '../../cli/kafka-features.ts';
 import { run as metadataShell } from '../../cli/kafka-metadata-shell.ts';
 import { apacheKafkaClasspath, requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
@@ -122,6 +123,10 @@ test('our kafka-cluster, kafka-features and kafka-metadata-quorum print what tho
     // The text of an exception, and then the exception with its text.
     [/^(.+)\n(?=org\.apache\.kafka\.\S+: \1$)/gm, ''],
   ];
+  // Voters tell a new leader their versions after a fetch time-out. Until then kraft.version is a second reason to
+  // refuse release 4.1, and which reason is named depends on the order of the features.
+  const trial = `${brokers} upgrade --feature kraft.version=1 --dry-run`.split(' ');
+  await eventually(async () => (await runOurs(features, trial)).code === 0 || null, 'the versions of the voters');
   await compareCommands(tools, [...lines, ...more], { replace });
 });
 

@@ -10,7 +10,8 @@ import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation, ReadResult } from '../log/reader.ts';
-import { batchNextOffset, batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchNextOffset, batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
+import { BatchWalk } from '../protocol/records/split-batches.ts';
 import { metadataTopicId } from '../protocol/uuid.ts';
 import type { OffsetAndEpoch } from '../raft/types.ts';
 import type { RaftLog, RaftLogDone } from './raft-log.ts';
@@ -151,9 +152,26 @@ class PartitionRaftLog implements RaftLog {
         if (lengthBytes === 0 && requiredBytes > target.length && requiredBytes <= largestBytes) {
           return this.#locate(from, upTo, requiredBytes, done);
         }
-        return done(null, target.subarray(0, lengthBytes));
+        const bytes = target.subarray(0, lengthBytes);
+        const damage = this.#wrongEpoch(bytes);
+        return done(damage, damage === null ? bytes : noBytes);
       });
     });
+  }
+
+  /** No checksum covers a batch's epoch. A wrong one would reach followers, or name a snapshot and then win votes. */
+  #wrongEpoch(bytes: Uint8Array): LogError | null {
+    for (const walk = new BatchWalk(bytes); walk.next(); ) {
+      const offset = batchBaseOffset(bytes, walk.at);
+      const found = batchPartitionLeaderEpoch(bytes, walk.at);
+      const written = this.#log.epochForOffset(offset);
+      // The log's start may have passed the batch during the read: its epoch is forgotten then.
+      if (written >= 0 && found !== written) {
+        const what = `the metadata log is corrupt at offset ${offset}: a batch of epoch ${written} has epoch ${found}`;
+        return new LogError('corrupt', what);
+      }
+    }
+    return null;
   }
 
   truncate(offset: Offset, done: RaftLogDone): void {

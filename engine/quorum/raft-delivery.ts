@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
+import { completed } from '../base/promised.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import {
   batchBaseOffset,
@@ -83,11 +84,26 @@ export class RaftDelivery {
     return this.#leads;
   }
 
+  /** Empties the log, which continues after a leader's snapshot, and loads that. Reads of the old log do not count. */
+  async installSnapshot(id: SnapshotId): Promise<void> {
+    this.#beginLoading();
+    await completed((done) => this.#options.log.resetTo(id, done));
+    await this.#load(id);
+  }
+
   /** Loads a snapshot into the listeners, which drop everything that they knew before. */
-  async loadSnapshot(id: SnapshotId): Promise<void> {
-    const { snapshots, checksum, codec } = this.#options;
+  loadSnapshot(id: SnapshotId): Promise<void> {
+    this.#beginLoading();
+    return this.#load(id);
+  }
+
+  #beginLoading(): void {
     assert(!this.#loading, 'two snapshots at once');
     this.#loading = true;
+  }
+
+  async #load(id: SnapshotId): Promise<void> {
+    const { snapshots, checksum, codec } = this.#options;
     for (const listener of this.#listeners) listener.beginSnapshot(id);
     let timestampMs = 0;
     let isWhole = false;

@@ -2,7 +2,6 @@ import type { Offset } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Checksum } from '../base/codec.ts';
 import type { Logger } from '../base/logger.ts';
-import { completed } from '../base/promised.ts';
 import type { FetchSnapshotResponse, Voter } from '../raft/types.ts';
 import type { SnapshotId } from './metadata-log.ts';
 import type { MetadataRecordCodec } from './metadata-record-codec.ts';
@@ -195,9 +194,7 @@ export class SnapshotKeeper {
       return null;
     }
     await incoming?.writer.finish();
-    const { log, snapshots } = this.#storage;
-    await completed((done) => log.resetTo(id, done));
-    await this.#delivery.loadSnapshot(id);
-    return readSnapshotVoters(snapshots, id, checksum);
+    await this.#delivery.installSnapshot(id);
+    return readSnapshotVoters(this.#storage.snapshots, id, checksum);
   }
 }

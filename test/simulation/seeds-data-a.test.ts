@@ -11,6 +11,8 @@ const foundFaults = [
   [514_576, 'a generation has one assignment, also if its record is lost with a second coordinator'],
   [757_633, 'a record wakes all replicas, also at a leader that no client has asked since its power cut'],
   [795_025, 'a paused node with a failed disk starts again while it writes a snapshot'],
+  [552_505, 'a snapshot is installed while the metadata log is read'],
+  [561_868, "a turned bit in a batch's epoch does not name a snapshot"],
 ] as const;
 
 for (const [seed, name] of foundFaults) {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { batchLayout } from '../../../../engine/protocol/batch-layout.ts';
 import type { RaftResponse } from '../../../../engine/raft/types.ts';
 import { openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
@@ -7,7 +8,8 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 /** Where the first record of a log says how long it is. */
 const firstRecordAt = 61;
 
-test('a leader whose disk gives broken records to a follower fails as its metadata log does, and throws nothing', async () => {
+/** The failure of a leader that reads its log for a follower, while its disk turns a bit of the byte at `at`. */
+async function failureWithTurnedBit(at: number): Promise<string> {
   const disk = new SimulatedDisk({ defer: (_, run) => void setImmediate(run) });
   const node = await openNode(disk, { staticVoters: [testVoter()] });
   await node.driver.start();
@@ -15,7 +17,7 @@ test('a leader whose disk gives broken records to a follower fails as its metada
   const read = disk.read.bind(disk);
   disk.read = (file, position, into, isPartial, done) =>
     read(file, position, into, isPartial, (error, count) => {
-      if (file.path.endsWith('.log') && position === 0 && count > firstRecordAt) into[firstRecordAt]! ^= 0x40;
+      if (file.path.endsWith('.log') && position === 0 && count > at) into[at]! ^= 0x40;
       done(error, count);
     });
   const replica = { id: 2, directoryId: 'DirectoryIdOfFollowerA' };
@@ -23,6 +25,15 @@ test('a leader whose disk gives broken records to a follower fails as its metada
   const answers: RaftResponse[] = [];
   node.driver.receive({ kind: 'fetch', replica, ...place }, (response) => answers.push(response));
   await until(node, () => node.failures.length > 0);
-  assert.match(String(node.failures[0]), /MetadataCorruptError: .*broken/);
   assert.deepEqual(answers, []);
+  return String(node.failures[0]);
+}
+
+test('a leader whose disk gives broken records to a follower fails as its metadata log does, and throws nothing', async () => {
+  assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*broken/);
+});
+
+test("a turned bit in a batch's epoch is found, although no checksum covers it", async () => {
+  const failure = await failureWithTurnedBit(batchLayout.partitionLeaderEpoch + 3);
+  assert.match(failure, /the metadata log is corrupt at offset 0: a batch of epoch 1 has epoch 65$/);
 });

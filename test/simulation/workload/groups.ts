@@ -110,7 +110,16 @@ export class Groups {
     place.process = process;
     this.#processes.add(process);
     group.processes.push(process);
-    process.run().catch((error: unknown) => this.#cluster.world.fail(error));
+    process.run().then(
+      () => this.#ended(process, place),
+      (error: unknown) => this.#cluster.world.fail(error),
+    );
+  }
+
+  /** A static member that was to leave may join late, fence the process that began with the calm, and then leave. */
+  #ended(process: MemberProcess, place: Place): void {
+    const hasTakenPlace = place.instanceId !== null && process.isLeaving && place.process?.isOver === true;
+    if (this.#cluster.world.isCalm && hasTakenPlace) this.#begin(place);
   }
 
   /** In the consumer protocol, a process keeps its instance id as long as it lives. */

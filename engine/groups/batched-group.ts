@@ -100,6 +100,13 @@ export abstract class BatchedGroup {
     return this.timers.get(memberId)?.get(name);
   }
 
+  /** Removes and returns a timer, which the caller must cancel. */
+  takeTimer(memberId: string, name: string): Deadline | undefined {
+    const timer = this.knownTimer(memberId, name);
+    this.timers.get(memberId)?.delete(name);
+    return timer;
+  }
+
   /** Removes and returns the timers of a member, which the caller must cancel. */
   takeTimers(memberId: string): Deadline[] {
     const timers = [...(this.timers.get(memberId)?.values() ?? [])];

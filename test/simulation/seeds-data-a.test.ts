@@ -13,6 +13,8 @@ const foundFaults = [
   [795_025, 'a paused node with a failed disk starts again while it writes a snapshot'],
   [552_505, 'a snapshot is installed while the metadata log is read'],
   [561_868, "a turned bit in a batch's epoch does not name a snapshot"],
+  [864_945, 'a static member keeps its place if its time for giving partitions up ends while its restart waits'],
+  [911_704, 'a group has members in the end, although its static members leave after the calm has begun'],
 ] as const;
 
 for (const [seed, name] of foundFaults) {

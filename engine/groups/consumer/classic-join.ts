@@ -66,7 +66,10 @@ export function classicJoin(
       const needsId = request.memberId === '' && request.groupInstanceId === null && caller.version >= knownIdSince;
       if (needsId) return refuse(errorCode.MEMBER_ID_REQUIRED, memberId);
       const joined = join(context, served, { ...request, memberId }, caller, request.memberId === '');
-      return typeof joined === 'number' ? refuse(joined) : () => finish(context, served, joined, request, waiter);
+      if (typeof joined === 'number') return refuse(joined);
+      // The member's removal may be next in this batch.
+      cancelTimer(context, served, joined.member.id, 'join');
+      return () => finish(context, served, joined, request, waiter);
     },
     refuse,
   });

@@ -1,4 +1,3 @@
-import { groupLimits } from '../../base/limits.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
@@ -63,30 +62,6 @@ function writeRestart(served: ServedGroup, member: ConsumerMember): void {
   );
   const value = { ...member, epoch: restartingEpoch, assigned, revoking: noPartitions };
   served.write({ kind: 'current', groupId: served.group.id, of: member.id, value });
-}
-
-/**
- * Removes a member that sent nothing, or did not follow its target, for too long. `isExcused`: a request that waited
- * before this decision has made up for it.
- */
-export function fence(
-  context: GroupContext,
-  served: ServedGroup,
-  memberId: string,
-  reason: string,
-  isExcused = () => false,
-): void {
-  decide(context, served, {
-    run: () => {
-      const member = served.group.members.get(memberId);
-      if (member === undefined || isExcused()) return () => {};
-      return removeMembers(context, served, [member], { reason, timedOut: [nameOf(member)] });
-    },
-    refuse: () => {
-      const timer = served.timer(memberId, 'session', () => fence(context, served, memberId, reason));
-      context.deadlines.set(timer, context.now.monotonicMs + groupLimits.fenceRetryMs);
-    },
-  });
 }
 
 /**

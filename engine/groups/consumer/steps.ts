@@ -1,8 +1,10 @@
 import type { Deadline } from '../../base/deadlines.ts';
+import { groupLimits } from '../../base/limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { cancelTimers, decide } from '../decisions.ts';
 import { secondsText } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
-import { fence } from './leaving.ts';
+import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, isReconciled, isSameAssigned, memberState, nameOf, restartingEpoch } from './member.ts';
 import type { TopicPartitions } from './partition-sets.ts';
 import { fenced, reconcile } from './reconcile.ts';
@@ -60,17 +62,14 @@ function isRevoking({ state, epoch, classic }: ConsumerMember): boolean {
   return state === memberState.unrevoked && epoch !== restartingEpoch && classic === null;
 }
 
+/** The timer is never cancelled, because the record of the member's next state may fail. */
 export function awaitRevocation(context: GroupContext, served: ServedGroup, member: ConsumerMember): void {
-  const { id, rebalanceTimeoutMs } = member;
-  if (!isRevoking(member)) {
-    cancelTimer(context, served, id, 'revocation');
-    return;
-  }
-  const timer = fenceTimer(context, served, id, 'revocation', 'did not give partitions up');
-  context.deadlines.set(timer, context.now.monotonicMs + rebalanceTimeoutMs);
+  if (!isRevoking(member)) return;
+  const timer = fenceTimer(context, served, member.id, 'revocation', 'did not give partitions up');
+  context.deadlines.set(timer, context.now.monotonicMs + member.rebalanceTimeoutMs);
 }
 
-/** A timer that removes the member when it ends. */
+/** A timer that removes the member when it ends, unless a request that waits before the removal makes up for it. */
 export function fenceTimer(
   context: GroupContext,
   served: ServedGroup,
@@ -78,13 +77,27 @@ export function fenceTimer(
   name: TimerName,
   fault: string,
 ): Deadline {
-  return served.timer(memberId, name, () => {
-    const late = served.group.members.get(memberId);
-    if (late === undefined || (name === 'revocation' && !isRevoking(late))) return;
-    const timeoutMs = name === 'session' ? sessionTimeoutMs(context, served, memberId) : late.rebalanceTimeoutMs;
-    const hasNewSession = (): boolean => name === 'session' && Number.isFinite(served.knownTimer(memberId, name)?.atMs);
-    fence(context, served, memberId, `${nameOf(late)} ${fault} for ${secondsText(timeoutMs)}`, hasNewSession);
+  const timer: Deadline = served.timer(memberId, name, () => {
+    const { members } = served.group;
+    const isStillOver = (): boolean => served.knownTimer(memberId, name) === timer && timer.index === -1;
+    decide(context, served, {
+      run: () => {
+        const late = members.get(memberId);
+        if (late === undefined || !isStillOver() || (name === 'revocation' && !isRevoking(late))) {
+          return () => {
+            if (!members.has(memberId)) cancelTimers(context, served, memberId);
+          };
+        }
+        const timeoutMs = name === 'session' ? sessionTimeoutMs(context, served, memberId) : late.rebalanceTimeoutMs;
+        const reason = `${nameOf(late)} ${fault} for ${secondsText(timeoutMs)}`;
+        return removeMembers(context, served, [late], { reason, timedOut: [nameOf(late)] });
+      },
+      refuse: () => {
+        if (isStillOver()) context.deadlines.set(timer, context.now.monotonicMs + groupLimits.fenceRetryMs);
+      },
+    });
   });
+  return timer;
 }
 
 /** Restarts the session of a member, which is removed if it sends nothing until the session ends. */
@@ -97,7 +110,8 @@ function sessionTimeoutMs({ consumerConfig }: GroupContext, { group }: ServedGro
   return group.members.get(memberId)?.classic?.sessionTimeoutMs ?? consumerConfig(group.id).sessionTimeoutMs;
 }
 
+/** Also calls off a removal that the timer has asked for, if that still waits. */
 export function cancelTimer(context: GroupContext, served: ServedGroup, memberId: string, name: TimerName): void {
-  const timer = served.knownTimer(memberId, name);
+  const timer = served.takeTimer(memberId, name);
   if (timer !== undefined) context.deadlines.cancel(timer);
 }

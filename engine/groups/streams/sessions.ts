@@ -56,6 +56,8 @@ function fence(
       return removeMember(context, served, id, { reason: `${name} ${fault}`, timedOut: [name] });
     },
     refuse: () => {
+      // A group that was dropped has no timers any more.
+      if (served.knownTimer(id, 'session') === undefined) return;
       const timer = served.timer(id, 'removal', () => fence(context, served, id, faultOf));
       context.deadlines.set(timer, context.now.monotonicMs + groupLimits.fenceRetryMs);
     },

@@ -55,6 +55,11 @@ function deleteOffsets(story: GroupStory, groupId: string, parts: readonly strin
   story.call('admin', { api: 'offsetDelete', request: { groupId, topics, ...noTags } });
 }
 
+function list(story: GroupStory, { states, types }: Words): void {
+  const filter = (given: string | undefined): string[] => (given === undefined ? [] : given.split(','));
+  story.call('admin', { api: 'listGroups', statesFilter: filter(states), typesFilter: filter(types) });
+}
+
 /** What metrics are told, but for what is 0. */
 function counts(story: GroupStory): void {
   const { usage, offsets } = story.machine;
@@ -110,6 +115,8 @@ function run(story: GroupStory, command: string) {
       return deleteOffsets(story, first!, rest);
     case 'counts':
       return counts(story);
+    case 'timers':
+      return story.say(`timers that are set: ${story.machine.deadlines.size}`);
     case 'set-consumer':
       story.consumerConfig = { ...story.consumerConfig, ...numbersOrTexts(words) };
       return;
@@ -125,11 +132,8 @@ function run(story: GroupStory, command: string) {
       return story.call('admin', { api: 'consumerDescribe', groupIds: words });
     case 'describe':
       return story.call('admin', { api: 'describeGroups', groupIds: words });
-    case 'list': {
-      const filter = (given: string | undefined): string[] => (given === undefined ? [] : given.split(','));
-      const { states, types } = wordsOf(words);
-      return story.call('admin', { api: 'listGroups', statesFilter: filter(states), typesFilter: filter(types) });
-    }
+    case 'list':
+      return list(story, wordsOf(words));
     case 'delete':
       return story.call('admin', { api: 'deleteGroups', groupIds: words });
     default: {

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { path } from '../addresses.ts';
 import { ask } from '../api.ts';
 import { Changes } from '../caller.tsx';
@@ -99,7 +99,7 @@ interface NewValueProps {
 
 function NewValue({ config, set, cancel }: NewValueProps) {
   const field = useRef<HTMLInputElement>(null);
-  useEffect(() => field.current!.focus(), []);
+  useLayoutEffect(() => field.current!.focus(), []);
   return (
     <form class="row" onSubmit={onSubmit((form) => set(textIn(form, 'value')))}>
       <input

@@ -377,6 +377,7 @@ async function changePermissions(page: Page): Promise<void> {
 
 async function changeQuotas(page: Page): Promise<void> {
   await page.getByRole('link', { name: 'Quotas' }).click();
+  await page.getByText('No quotas yet').waitFor();
   const form = page.locator('form');
   await form.getByLabel('For').selectOption('user with a client id');
   await form.getByLabel('User', { exact: true }).fill('alice');

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
@@ -132,7 +132,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
   const [problem, run, isBusy] = useAction();
   const [kind, setKind] = useState<Kind>('user');
   const place = useRef<HTMLFormElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (quota !== undefined) place.current?.querySelector('input')?.focus();
   }, []);
   const isOfAddress = quota === undefined ? kind === 'address' : 'ip' in quota.entity;

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
@@ -87,7 +87,7 @@ interface UserFormProps {
 function UserForm({ name, saved, cancelled }: UserFormProps) {
   const [problem, run, isBusy] = useAction();
   const place = useRef<HTMLFormElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (name !== undefined) place.current?.querySelector('input')?.focus();
   }, []);
   const submit = onSubmit((form) =>

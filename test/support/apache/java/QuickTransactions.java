@@ -1,6 +1,8 @@
 import java.util.Map;
+import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
@@ -20,9 +22,23 @@ public final class QuickTransactions {
                 producer.send(new ProducerRecord<>(args[1], "committed " + index)).get();
                 producer.commitTransaction();
                 producer.beginTransaction();
-                if (index % 2 == 0) producer.send(new ProducerRecord<>(args[1], "aborted " + index));
+                if (index % 2 == 0) sendOff(producer, new ProducerRecord<>(args[1], "aborted " + index));
                 producer.abortTransaction();
             }
         }
+    }
+
+    /**
+     * Waits until the record is on its way, but not for the answer. An abort may overtake a record that the client still
+     * holds, and the client then puts that record into the next transaction.
+     */
+    private static void sendOff(KafkaProducer<String, String> producer, ProducerRecord<String, String> record) {
+        Metric sent = producer.metrics().values().stream()
+            .filter(each -> each.metricName().name().equals("record-send-total"))
+            .filter(each -> each.metricName().group().equals("producer-metrics"))
+            .findAny().orElseThrow();
+        Object before = sent.metricValue();
+        Future<?> answer = producer.send(record);
+        while (sent.metricValue().equals(before) && !answer.isDone()) Thread.yield();
     }
 }

@@ -15,6 +15,7 @@ const foundFaults = [
   [561_868, "a turned bit in a batch's epoch does not name a snapshot"],
   [864_945, 'a static member keeps its place if its time for giving partitions up ends while its restart waits'],
   [911_704, 'a group has members in the end, although its static members leave after the calm has begun'],
+  [971_996, 'a partition has one owner, also while a paused broker has not heard of its topic'],
 ] as const;
 
 for (const [seed, name] of foundFaults) {

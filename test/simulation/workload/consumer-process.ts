@@ -4,7 +4,7 @@ import type { ConsumerGroupHeartbeatResponse } from '../../../engine/protocol/ge
 import type { GroupMember } from '../checkers/group-events.ts';
 import { commitOffsets } from './group-commits.ts';
 import { MemberProcess, type ProcessOptions } from './member-process.ts';
-import { dataTopic, topicOf } from './records.ts';
+import { dataTopic } from './records.ts';
 
 const heartbeatVersion = 1;
 const joining = 0;
@@ -31,6 +31,8 @@ export class ConsumerProcess extends MemberProcess {
   #epoch = joining;
   /** The partitions that it consumes. */
   #owned: readonly number[] = [];
+  /** The id of their topic, as the coordinator has named it. */
+  #topicId = '';
   /** The coordinator does not have the member's full data yet. */
   #isNews = true;
   /** The partitions that it gave up since its last heartbeat. */
@@ -128,9 +130,7 @@ export class ConsumerProcess extends MemberProcess {
     const sentMs = scheduler.nowMs;
     const member = this.#member;
     if (memberEpoch === joining && instanceId !== null) checkers.tell((checker) => checker.joins?.(member, sentMs));
-    const image = cluster.brokers.find(({ quorum }) => quorum !== null)?.quorum?.image;
-    const topicId = image === undefined ? undefined : topicOf(image);
-    const owned = topicId === undefined || this.#owned.length === 0 ? [] : [{ topicId, partitions: this.#owned }];
+    const owned = this.#owned.length === 0 ? [] : [{ topicId: this.#topicId, partitions: this.#owned }];
     const topics = this.#hasMoreTopics ? [dataTopic, 'another topic'] : [dataTopic];
     const full = {
       rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
@@ -152,6 +152,7 @@ export class ConsumerProcess extends MemberProcess {
     this.#givenUp = [];
     const { assignment } = response;
     if (assignment === null) return 0;
+    this.#topicId = assignment.topicPartitions[0]?.topicId ?? this.#topicId;
     const assigned = assignment.topicPartitions.flatMap(({ partitions }) => partitions);
     const isBack = assigned.some((partition) => givenUp.includes(partition));
     if (isBack) cluster.world.coverage.count('a partition comes back as soon as it is given up');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '#engine/base/random.ts';
 import { type ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { pick } from '../support/samples/seeded-random.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { TimeLimit } from './time-limit.ts';
 
@@ -57,7 +58,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   mute: (context) => cut(context, minority(context), false, true),
   /** A broker goes on with the others, and hears of no controller. */
   [withoutControllers]: async ({ cluster, random }) => {
-    const victim = pick(cluster.brokers, random).nodeId;
+    const victim = pick(random, cluster.brokers).nodeId;
     for (const { nodeId } of cluster.controllers) {
       cluster.network.block(victim, nodeId);
       cluster.network.block(nodeId, victim);
@@ -90,7 +91,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   /** Links are cut one after the other in one order, and all healed at once when most are. */
   swizzle: async ({ cluster, random }) => {
-    const victim = pick(nodeIds(cluster), random);
+    const victim = pick(random, nodeIds(cluster));
     const links = shuffled(
       pairs(cluster).filter((pair) => pair.includes(victim)),
       random,
@@ -211,12 +212,12 @@ function minority({ cluster, random }: FaultContext): number[] {
 
 async function controllerOf(context: FaultContext): Promise<number> {
   const found = await context.client.activeController().catch(ignoreNoAnswer);
-  return found ?? pick(context.cluster.controllers, context.random).nodeId;
+  return found ?? pick(context.random, context.cluster.controllers).nodeId;
 }
 
 async function leaderOf({ client, cluster, random, topic }: FaultContext): Promise<number> {
   const found = await client.leaderOf(topic, 0).catch(ignoreNoAnswer);
-  return found ?? pick(cluster.brokers, random).nodeId;
+  return found ?? pick(random, cluster.brokers).nodeId;
 }
 
 async function untilAnotherLeads({ client, topic }: FaultContext, former: number): Promise<void> {
@@ -241,10 +242,6 @@ function nodeIds(cluster: ChaosCluster): number[] {
 function pairs(cluster: ChaosCluster): (readonly [number, number])[] {
   const ids = nodeIds(cluster);
   return ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => [from, to] as const));
-}
-
-function pick<T>(from: readonly T[], random: Random): T {
-  return from[random.below(from.length)];
 }
 
 export function shuffled<T>(from: readonly T[], random: Random): T[] {

@@ -8,21 +8,27 @@ import { ConfigError } from '#engine/metadata/config/types.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { propertiesText } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { pick, SeededRandom } from '../support/samples/seeded-random.ts';
 import { providersIn } from '../support/worlds/config-providers.ts';
 
 process.env.MILL_ID = '$1 seven';
 
 function randomTexts(home: string, count: number): string[] {
   const random = new SeededRandom(421);
-  const pick = (choices: readonly string[]): string => choices[random.below(choices.length)];
   const paths = ['open', 'open/a.properties', 'open/link', 'open/inner/..', 'open-not', 'open-not/a.properties'];
   const variable = (): string => {
-    const path = pick(['', ':', `${home}/open:`, `${home}/open/a.properties:`, `${home}/${pick(paths)}:`]);
-    const key = pick(['MILL_ID', 'PATH', 'word', 'with:colon', 'empty', 'line', 'link', 'inner', '']);
-    return `\${${pick(['env', 'file', 'dir', 'vault', ''])}:${path}${key}}`;
+    const path = pick(random, [
+      '',
+      ':',
+      `${home}/open:`,
+      `${home}/open/a.properties:`,
+      `${home}/${pick(random, paths)}:`,
+    ]);
+    const key = pick(random, ['MILL_ID', 'PATH', 'word', 'with:colon', 'empty', 'line', 'link', 'inner', '']);
+    return `\${${pick(random, ['env', 'file', 'dir', 'vault', ''])}:${path}${key}}`;
   };
-  const piece = (): string => (random.below(3) === 0 ? variable() : pick(['${', '}', ':', '$', 'x', 'env', '']));
+  const piece = (): string =>
+    random.below(3) === 0 ? variable() : pick(random, ['${', '}', ':', '$', 'x', 'env', '']);
   return Array.from({ length: count }, () => Array.from({ length: 1 + random.below(4) }, piece).join(''));
 }
 

@@ -14,7 +14,7 @@ import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { principalRules } from '../../engine/security/principal-mapping.ts';
 import { apacheKafkaClasspath, requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { pick, SeededRandom } from '../support/samples/seeded-random.ts';
 
 const names = [
   'CN=alice',
@@ -92,28 +92,26 @@ const marks = [...'aB1  ,=+<>#;"\\/.@*\'é中😀\0'];
 /** Subjects of certificates, in DER. */
 function randomSubjects(count: number): Buffer[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
-  const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   const some = <T>(most: number, make: () => T): T[] => Array.from({ length: random.below(most) + 1 }, make);
   // UTF8String or PrintableString, in which some authorities write letters outside ASCII, too.
-  const text = (): Buffer => der(pick([12, 12, 19]), Buffer.from(some(8, () => pick(marks)).join('')));
-  const attribute = (): Buffer => der(0x30, pick(attributes), text());
+  const text = (): Buffer => der(pick(random, [12, 12, 19]), Buffer.from(some(8, () => pick(random, marks)).join('')));
+  const attribute = (): Buffer => der(0x30, pick(random, attributes), text());
   return Array.from({ length: count }, () => der(0x30, ...some(4, () => der(0x31, ...some(2, attribute)))));
 }
 
 /** Rules with random patterns, and the names that they are for. */
 function randomRules(count: number): (readonly [rules: string, name: string])[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
-  const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   const part = (depth: number): string => {
-    const opening = depth > 0 && random.below(3) === 0 ? pick(openings) : null;
-    if (opening === null) return `${pick(atoms)}${pick(repetitions)}`;
+    const opening = depth > 0 && random.below(3) === 0 ? pick(random, openings) : null;
+    if (opening === null) return `${pick(random, atoms)}${pick(random, repetitions)}`;
     // A letter keeps the group from matching nothing: what Java then repeats and captures follows no rule.
-    return `${opening}${pick(letters)}${expression(depth - 1)}${random.below(3) === 0 ? '|b' : ''})`;
+    return `${opening}${pick(random, letters)}${expression(depth - 1)}${random.below(3) === 0 ? '|b' : ''})`;
   };
   const expression = (depth: number): string => Array.from({ length: random.below(4) + 1 }, () => part(depth)).join('');
   return Array.from({ length: count }, () => {
-    const name = Array.from({ length: random.below(7) + 1 }, () => pick(letters)).join('');
-    return [`RULE:${expression(2)}/${pick(replacements)}/${pick(['', 'L', 'U'])}`, name];
+    const name = Array.from({ length: random.below(7) + 1 }, () => pick(random, letters)).join('');
+    return [`RULE:${expression(2)}/${pick(random, replacements)}/${pick(random, ['', 'L', 'U'])}`, name];
   });
 }
 

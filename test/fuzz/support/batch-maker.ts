@@ -8,9 +8,8 @@ import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import { hostileCases } from '../../support/samples/hostile-batches.ts';
-import { pickWeighted, SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, pickWeighted, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { mutate, mutateShape } from '../mutate.ts';
-import { pick } from './target.ts';
 
 export interface MadeBatch {
   readonly bytes: Uint8Array;

@@ -3,9 +3,8 @@ import type { Field, Message } from '../../../tools/generate/schema.ts';
 import { contains } from '../../../tools/generate/version-range.ts';
 import type { Sample, SampleValue } from '../../golden/message-samples.ts';
 import { integerRanges } from '../../support/samples/integer-ranges.ts';
-import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { BatchMaker } from './batch-maker.ts';
-import { pick } from './target.ts';
 
 /** What there is in the world that requests are made for. */
 export interface Known {

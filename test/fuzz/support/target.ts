@@ -32,7 +32,3 @@ export class FuzzFailure extends Error {
 export function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
 }
-
-export function pick<T>(random: SeededRandom, from: readonly T[]): T {
-  return from[random.below(from.length)]!;
-}

@@ -16,9 +16,9 @@ import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { BatchMaker, type MadeBatch } from '../support/batch-maker.ts';
-import { type CaseOutcome, FuzzFailure, type FuzzTarget, hex, pick } from '../support/target.ts';
+import { type CaseOutcome, FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
 const nowMs = 1_700_000_000_000;
 const plain: ValidationConfig = {

@@ -7,10 +7,11 @@ import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { oldRecords } from '../../support/samples/old-batches.ts';
+import { pick } from '../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { damage } from '../support/damage.ts';
-import { type FuzzTarget, pick } from '../support/target.ts';
+import type { FuzzTarget } from '../support/target.ts';
 
 const config = { segmentBytes: 700, indexIntervalBytes: 100 };
 type Files = Readonly<Record<string, Uint8Array>>;

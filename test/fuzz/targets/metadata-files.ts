@@ -8,12 +8,12 @@ import { MetadataLogError } from '#engine/quorum/metadata-log.ts';
 import { QuorumStateError } from '#engine/quorum/quorum-state-file.ts';
 import { MetadataCorruptError } from '#engine/quorum/raft-records.ts';
 import { checksum } from '#native/checksum.ts';
-import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { configRecord, metadataCodec, openNode, testVoter, until } from '../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
 import { damage } from '../support/damage.ts';
-import { FuzzFailure, type FuzzTarget, pick } from '../support/target.ts';
+import { FuzzFailure, type FuzzTarget } from '../support/target.ts';
 
 type Files = Readonly<Record<string, Uint8Array>>;
 

@@ -10,7 +10,7 @@ import type { JoinGroupRequest } from '#engine/protocol/generated/join-group-req
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
 import { resourcesInUse } from '../../support/nodes/embedded-node.ts';
-import { pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { FakeClient } from '../../support/worlds/shard-group.ts';
 import { mutate, mutateShape } from '../mutate.ts';
 import { checkErrorCodes, unknownErrorCause } from '../support/answers.ts';
@@ -29,7 +29,7 @@ import {
   withSize,
 } from '../support/served-apis.ts';
 import { checkSteady } from '../support/steady-topic.ts';
-import { type CaseOutcome, FuzzFailure, type FuzzRound, type FuzzTarget, hex, pick } from '../support/target.ts';
+import { type CaseOutcome, FuzzFailure, type FuzzRound, type FuzzTarget, hex } from '../support/target.ts';
 
 type ListenerName = 'broker' | 'controller';
 

@@ -10,9 +10,9 @@ import { plainClient, plainServer } from '#engine/security/sasl/plain.ts';
 import { ScramClient } from '#engine/security/sasl/scram-client.ts';
 import { scramCredential } from '#engine/security/sasl/scram-keys.ts';
 import { ScramServer } from '#engine/security/sasl/scram-server.ts';
-import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { damage, damageText } from '../support/damage.ts';
-import { FuzzFailure, type FuzzTarget, hex, pick } from '../support/target.ts';
+import { FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
 const password = 'secret';
 const salted = { salt: new Uint8Array(8), saltedPassword: new Uint8Array(32), iterations: 4096 };

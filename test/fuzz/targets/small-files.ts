@@ -20,10 +20,10 @@ import { decodeMetaProperties, encodeMetaProperties, MetaPropertiesError } from 
 import { decodeQuorumState, encodeQuorumState, QuorumStateError } from '#engine/quorum/quorum-state-file.ts';
 import { checksum } from '#native/checksum.ts';
 import { formatOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
-import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import { damage, damageText } from '../support/damage.ts';
-import { FuzzFailure, type FuzzTarget, hex, pick } from '../support/target.ts';
+import { FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
 /** One kind of file. `read` answers undefined where the bytes are no such file. */
 interface FileKind {

@@ -2,7 +2,7 @@
 import type { AccessRule } from '../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../engine/security/acl-codes.ts';
 import { type Identity, ownIdentity } from '../../../engine/security/identity.ts';
-import type { SeededRandom } from './seeded-random.ts';
+import { pick, type SeededRandom } from './seeded-random.ts';
 
 const types = [2, 3, 4, 5];
 const names = ['a', 'ab', 'abc', 'abd', 'b', 'ba', '*', 'a*', 'hardcode', 'kafka-cluster'];
@@ -26,10 +26,6 @@ export interface AccessQuestion {
 
 export function userAt(name: string, host: string): Identity {
   return { ...ownIdentity, principal: { type: 'User', name, fromToken: false }, host };
-}
-
-function pick<T>(random: SeededRandom, all: readonly T[]): T {
-  return all[random.below(all.length)]!;
 }
 
 export function randomRule(random: SeededRandom, id: string): AccessRule {

@@ -30,6 +30,11 @@ export class SeededRandom implements Random {
   }
 }
 
+/** One of `from`, each as likely as the others. */
+export function pick<T>(random: Random, from: readonly T[]): T {
+  return from[random.below(from.length)]!;
+}
+
 /** One of `kinds` by weight. */
 export function pickWeighted<T extends string>(random: SeededRandom, kinds: Readonly<Record<T, number>>): T {
   const names = Object.keys(kinds) as T[];

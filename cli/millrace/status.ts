@@ -5,6 +5,8 @@ import { describeMembers, lostVoters, type QuorumMember } from '../../client/quo
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { quorumWarnings } from '../doctor/quorum-warnings.ts';
 import type { Context, Row } from './context.ts';
+import { runChecks } from './run-checks.ts';
+import { statusChecks } from './status-checks.ts';
 import { describeTier } from './tier-status.ts';
 
 export function addStatus(program: Command, context: Context): void {
@@ -17,7 +19,11 @@ export function addStatus(program: Command, context: Context): void {
         const nodes = await describeNodes(client, members);
         const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
         const tier = await describeTier(client, brokers);
-        const warnings = [...quorumWarnings(members, server), ...tier.warnings];
+        const warnings = [
+          ...quorumWarnings(members, server),
+          ...tier.warnings,
+          ...(await runChecks(client, statusChecks)),
+        ];
         if (format === 'json') {
           const status = {
             nodes,

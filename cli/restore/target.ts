@@ -12,6 +12,7 @@ import { inPieces } from './access.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers, patiently } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';
+import { restoreMarks } from './unfinished.ts';
 
 export interface TargetCluster {
   readonly clusterId: string;
@@ -30,19 +31,7 @@ export async function survey(client: Client): Promise<TargetCluster> {
   const nodes = await client.admin.nodes();
   await checkBrokers(client, nodes);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
-  const names = (await client.admin.allTopics()).filter((each) => !each.isInternal).map(({ name }) => name);
-  const topics = new Map<string, string>();
-  for (const some of inPieces(names.filter((name) => !name.startsWith('__remote_log_')))) {
-    const configurationKeys = [restoreKey];
-    const resources = some.map((resourceName) => ({
-      resourceType: resourceType.topic,
-      resourceName,
-      configurationKeys,
-    }));
-    for (const { resourceName, configs } of (await client.call(apiKey.DescribeConfigs, { resources })).results) {
-      topics.set(resourceName, configs[0]?.value ?? '');
-    }
-  }
+  const topics = await restoreMarks(client);
   const tier = await readTierStatus(client, nodes[0]!);
   return { clusterId: clusterId ?? '', brokerCount: nodes.length, tierAddress: tier?.address ?? null, topics };
 }

@@ -4,6 +4,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { sendStep } from '../../../cli/restore/leader.ts';
+import { unfinishedRestores } from '../../../cli/restore/unfinished.ts';
 import { allRules, createRules } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { anyGroupOffsets } from '../../../client/any-group.ts';
@@ -173,6 +174,7 @@ test('an interrupted restore keeps clients out, refuses bad batches, and goes on
   );
   assert.match(await restore('--topics long --as again', 1), /Run the same command again.*wrong CRC/s);
 
+  assert.match((await unfinishedRestores(client))[0]!.what, /^The restore of again from backup \S+ is not finished/);
   const to = first('again');
   assert.equal((await tryProduce(client, to, batchOf(['early']))).errorCode, errorCode.NOT_ENOUGH_REPLICAS);
   const fetched = await client.call(
@@ -209,6 +211,7 @@ test('an interrupted restore keeps clients out, refuses bad batches, and goes on
     /goes on.*older than retention.ms=604800000, so that key is raised/s,
   );
   assert.deepEqual(await storedOf(client, to), stored);
+  assert.deepEqual(await unfinishedRestores(client), []);
   assert.ok(Number((await ownConfigs('again'))['retention.ms']) > Date.now() - 1_000_000);
 });
 

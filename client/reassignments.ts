@@ -17,8 +17,11 @@ export interface OngoingReassignment extends TopicPartition {
 }
 
 /** What is being moved at present, by `topic-partition`. Throws KafkaError. */
-export async function listReassignments(client: Client): Promise<Map<string, OngoingReassignment>> {
-  const answer = await client.call(apiKey.ListPartitionReassignments, {}, { controller: true });
+export async function listReassignments(
+  client: Client,
+  options: { readonly timeoutMs?: number } = {},
+): Promise<Map<string, OngoingReassignment>> {
+  const answer = await client.call(apiKey.ListPartitionReassignments, {}, { ...options, controller: true });
   refuseError(answer.errorCode, 'ListPartitionReassignments', answer.errorMessage);
   const all = answer.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map((each) => {

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { refuseError } from '../../client/errors.ts';
+import { countUnderReplicated } from '../../client/under-replicated.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { type Context, collect, keyAndValue, type Row, wholeNumber } from './context.ts';
 
@@ -23,7 +24,12 @@ export function addTopic(program: Command, context: Context): void {
     .action(async ({ internal = false }: { internal?: boolean }, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const topics = await client.admin.allTopics();
-        context.print(topics.filter(({ isInternal }) => internal || !isInternal).map(topicRow), format);
+        const shown = topics.filter(({ isInternal }) => internal || !isInternal);
+        const underReplicated = await countUnderReplicated(client, shown);
+        context.print(
+          shown.map((each) => topicRow(each, underReplicated.get(each.name)!)),
+          format,
+        );
       });
     });
 
@@ -81,13 +87,12 @@ export function addTopic(program: Command, context: Context): void {
     });
 }
 
-function topicRow({ name, partitions }: KnownTopic): Row {
+function topicRow({ name, partitions }: KnownTopic, underReplicated: number): Row {
   return {
     topic: name,
     partitions: partitions.length,
     replicas: partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0),
-    underReplicated: partitions.filter(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length)
-      .length,
+    underReplicated,
     offline: partitions.filter(({ leader }) => leader < 0).length,
   };
 }

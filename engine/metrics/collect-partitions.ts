@@ -88,7 +88,8 @@ function add(totals: PartitionTotals, facts: PartitionFacts, { nodeId, node, rea
   if (!facts.isPreferred) totals.imbalanced += 1;
   if (leader !== nodeId) return;
   totals.led += 1;
-  if (inSync < replicas) totals.underReplicated += 1;
+  // A replica that is being added is not a missing one (KIP-352).
+  if (inSync < replicas - facts.adding) totals.underReplicated += 1;
   const wanted = reader.topic(facts.topicRow)?.minInsyncReplicas ?? node.get('minInsyncReplicas');
   const minIsr = Math.min(wanted, replicas);
   if (inSync < minIsr) totals.underMinIsr += 1;

@@ -18,6 +18,8 @@ export interface PartitionFacts {
   partition: number;
   leader: NodeId;
   replicas: number;
+  /** Those of `replicas` that a reassignment is adding. */
+  adding: number;
   inSync: number;
   isReplica: boolean;
   isPreferred: boolean;
@@ -42,6 +44,7 @@ export class MetadataReader {
     partition: -1,
     leader: -1,
     replicas: 0,
+    adding: 0,
     inSync: 0,
     isReplica: false,
     isPreferred: false,
@@ -113,12 +116,14 @@ export class MetadataReader {
     if (!partitions.read(row, words) || words[partitionColumn.live] !== 1) return false;
     const replicas = words[partitionColumn.replicas]!;
     const isr = words[partitionColumn.isr]!;
-    if (!bytes.has(replicas) || !bytes.has(isr)) return false;
+    const adding = words[partitionColumn.addingReplicas]!;
+    if (!bytes.has(replicas) || !bytes.has(isr) || !bytes.has(adding)) return false;
     facts.topicRow = words[partitionColumn.topicRow]!;
     facts.partition = words[partitionColumn.partition]!;
     facts.leader = words[partitionColumn.leader]!;
     const nodes = this.nodesOf(replicas);
     facts.replicas = nodes.length;
+    facts.adding = this.nodesOf(adding).length;
     facts.inSync = this.nodesOf(isr).length;
     if (nodes.length > mostReplicas) return false;
     facts.isReplica = nodes.includes(this.nodeId);

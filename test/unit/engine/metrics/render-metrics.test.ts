@@ -143,6 +143,14 @@ test('threads are added up, and topics over threads', () => {
   assert.equal(page.value('kafka_server_socket_server_metrics_connection_count', connection), 0);
 });
 
+test('a replica that a reassignment is adding does not make a partition under-replicated', () => {
+  const fixture = metricsSource({ sharedMs: 4900 });
+  const partitions = [[1, 2], [1]].map((isr) => partitionState({ replicas: [1, 2, 3], isr, addingReplicas: [3] }));
+  const config = encodeTopicConfig(new Map());
+  fixture.createTopic({ id: randomUuid(random), name: 'moving', isInternal: false, config }, partitions);
+  assert.equal(render(fixture.source).value('kafka_server_replicamanager_underreplicatedpartitions'), 1);
+});
+
 test('partitions are counted as they are, and have metrics of their own up to the limit', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);

@@ -30,7 +30,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
   const look = async (): Promise<void> => {
     // Moves under way may be those of a `node drain`. If they are of a killed run, they end by themselves.
     if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for the moves that are under way.');
-    await mover.finishEarlierRun(0);
+    await cluster.withLease(() => mover.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);
     if (signal.aborted) return;
     const isUneven = plan.moves.length > 0 && (last === null || hasNews(plan, last, settings.tolerance));
@@ -39,7 +39,11 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
     if (wasUneven) return sayOnce('The cluster is uneven. Partitions move if it still is at the next look.');
     sayOnce(...shortcomings(plan), planSummary(plan, settings.bytesPerSecond));
     last = null;
-    await mover.carryOut(plan.moves);
+    await cluster.withLease(async () => {
+      // Another command may have begun moves during the measurement.
+      await mover.finishEarlierRun(0);
+      await mover.carryOut(plan.moves);
+    });
     last = plan;
   };
   while (!signal.aborted) {

@@ -107,9 +107,13 @@ export function stuckSentences(stuck: readonly StuckReplica[]): string[] {
 }
 
 /** What a plan does not achieve. */
-export function shortcomings({ stuck, left, down }: BalancePlan): string[] {
+export function shortcomings({ stuck, left, down, cordoned }: BalancePlan): string[] {
   return [
     ...down.map((id) => `Broker ${id} is down. Nothing is evened out until it is back, or drained.`),
+    ...cordoned.map(
+      (id) =>
+        `Broker ${id} is cordoned and gets no replicas. After a drain, \`millrace node add ${id}\` fills it again.`,
+    ),
     ...stuckSentences(stuck),
     ...left.map((each) => `No move was found that helps: ${imbalanceText(each, each.isAfterMoves)}.`),
   ];

@@ -1,5 +1,5 @@
 /** A real cluster, as a run sees it. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import assert from 'node:assert/strict';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
@@ -7,6 +7,9 @@ import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { refuseError } from '../../client/errors.ts';
 import { alterReassignments, listReassignments, type RefusedReassignment } from '../../client/reassignments.ts';
+import { pause } from '../kit/pause.ts';
+import type { WithLease } from '../lease/cluster-lease.ts';
+import type { Lease } from '../lease/lease.ts';
 import { MarkedThrottle } from './marked-throttle.ts';
 import { type BalancedBroker, gainers, type PlannedMove, sumOf, type WeighedCluster } from './model.ts';
 import type { ClusterGlance, MovableCluster } from './movable-cluster.ts';
@@ -36,8 +39,11 @@ export class LiveCluster implements MovableCluster {
   private readonly signal: AbortSignal;
   private readonly surveyor: Surveyor;
   private readonly marked: MarkedThrottle;
+  private readonly holdLease: WithLease;
+  private lease: Lease | null = null;
 
-  constructor(client: Client, signal: AbortSignal) {
+  constructor(client: Client, signal: AbortSignal, holdLease: WithLease) {
+    this.holdLease = holdLease;
     this.client = client;
     this.signal = signal;
     this.surveyor = new Surveyor(client);
@@ -48,12 +54,25 @@ export class LiveCluster implements MovableCluster {
     return performance.now();
   }
 
-  async sleep(ms: number): Promise<void> {
-    try {
-      await sleep(ms, undefined, { signal: this.signal });
-    } catch (error) {
-      if (!this.signal.aborted) throw error;
-    }
+  sleep(ms: number): Promise<void> {
+    return pause(ms, this.signal);
+  }
+
+  withLease(work: () => Promise<void>): Promise<void> {
+    return this.holdLease(async (lease) => {
+      this.lease = lease;
+      try {
+        await work();
+      } finally {
+        this.lease = null;
+      }
+    });
+  }
+
+  /** Call this before each change to the cluster. Throws LeaseLost. */
+  confirmLease(): Promise<void> {
+    assert(this.lease !== null, 'a change to the cluster needs the lease');
+    return this.lease.confirm();
   }
 
   survey(): Promise<ClusterSurvey> {
@@ -138,7 +157,9 @@ export class LiveCluster implements MovableCluster {
   }
 
   async reassign(partitions: Parameters<MovableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
-    return partitions.length === 0 ? [] : alterReassignments(this.client, partitions, true);
+    if (partitions.length === 0) return [];
+    await this.confirmLease();
+    return alterReassignments(this.client, partitions, true);
   }
 
   async elect(partitions: readonly TopicPartition[]): Promise<void> {
@@ -161,7 +182,8 @@ export class LiveCluster implements MovableCluster {
     return this.marked.find(topicsOf(await this.survey()));
   }
 
-  throttle(moves: readonly PlannedMove[], bytesPerSecond: number): Promise<void> {
+  async throttle(moves: readonly PlannedMove[], bytesPerSecond: number): Promise<void> {
+    await this.confirmLease();
     return this.marked.set(moves, bytesPerSecond);
   }
 

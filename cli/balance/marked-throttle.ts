@@ -24,7 +24,7 @@ export function markedRate(bytesPerSecond: number): string {
   return String(Math.floor(bytesPerSecond / 1000) * 1000 + rateMark);
 }
 
-function isMarkedRate(text: string | null): boolean {
+export function isMarkedRate(text: string | null): boolean {
   return text?.endsWith(String(rateMark)) === true;
 }
 

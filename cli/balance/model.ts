@@ -101,6 +101,8 @@ export interface BalancePlan {
   readonly left: readonly Imbalance[];
   /** Brokers with replicas that are down. While there are any, nothing is evened out. */
   readonly down: readonly number[];
+  /** Brokers that get no new replicas, except those that are leaving. */
+  readonly cordoned: readonly number[];
 }
 
 /** The brokers that get a copy of the partition. */

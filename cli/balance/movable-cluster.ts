@@ -22,6 +22,8 @@ export interface MovableCluster {
   /** Measures the traffic over that time; 0 leaves the traffic out. */
   weigh(sampleMs: number): Promise<WeighedCluster>;
   glance(moves: readonly PlannedMove[]): Promise<ClusterGlance>;
+  /** Holds the cluster's lease during the work. `reassign` and `throttle` need it, and throw LeaseLost. */
+  withLease(work: () => Promise<void>): Promise<void>;
   /** Null cancels a move. */
   reassign(
     partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],

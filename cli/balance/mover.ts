@@ -2,6 +2,7 @@
 import { partitionName } from '../../client/ask-leaders.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { countText } from '../kit/count-text.ts';
+import { LeaseLost } from '../lease/lease.ts';
 import { batchesOf, batchOf, liveBytesPerSecond, type MoveBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
 import { moveSentence, namesText, sizeText, timeText } from './explain.ts';
@@ -47,7 +48,10 @@ export class Mover {
     this.settings = settings;
   }
 
-  /** Finishes the moves of a run that was killed, and removes its throttle. Throws CommandError if others are under way. */
+  /**
+   * Finishes the moves of a run that was killed, and removes its throttle; a live run would hold the lease that the
+   * caller holds. Throws CommandError if other moves are under way.
+   */
   async finishEarlierRun(sampleMs: number): Promise<void> {
     const { cluster } = this;
     const ours = await cluster.throttled();
@@ -97,7 +101,7 @@ export class Mover {
         this.sayProgress(estimate);
       }
     } catch (error) {
-      await this.giveUp(begun, error as Error);
+      if (!(error instanceof LeaseLost)) await this.giveUp(begun, error as Error);
       throw error;
     }
     await cluster.throttle([], 0);

@@ -44,6 +44,7 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
       [...measures.keys()].filter((at) => !holder.isTolerated(at)).map((at) => imbalanceOf(holder, at)),
     ),
     down: down.map(({ broker }) => broker.id),
+    cordoned: holders.filter((each) => each.broker.isCordoned && !isLeaving(each)).map(({ broker }) => broker.id),
   };
 }
 

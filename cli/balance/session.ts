@@ -1,7 +1,6 @@
 /** What the commands that move partitions have in common. */
-import type { Client } from '../../client/client.ts';
-import { CommandSignals } from '../kit/stop-signals.ts';
-import { LiveCluster } from './live-cluster.ts';
+import { CommandSignals, HangUpSignal } from '../kit/stop-signals.ts';
+import type { LiveCluster } from './live-cluster.ts';
 import type { RunSettings } from './once.ts';
 
 /** As the command line gives them. */
@@ -33,13 +32,11 @@ export function runSettings(flags: MoveFlags, signal: AbortSignal, say: (line: s
   };
 }
 
-/** Ctrl-C and SIGTERM let the work tidy up; a second signal ends the process at once. */
-export async function interruptibly(
-  client: Client,
-  work: (cluster: LiveCluster, signal: AbortSignal) => Promise<void>,
-): Promise<void> {
+/** Ctrl-C, SIGTERM and SIGHUP let the work clean up; a second Ctrl-C or SIGTERM ends the process at once. */
+export async function interruptibly(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   using signals = new CommandSignals();
-  await work(new LiveCluster(client, signals.signal), signals.signal);
+  using hangUp = new HangUpSignal();
+  await work(AbortSignal.any([signals.signal, hangUp.signal]));
 }
 
 export async function warnOfOwnThrottles(cluster: LiveCluster, say: (line: string) => void): Promise<void> {

@@ -30,7 +30,8 @@ export async function runProcess(command: Command, parameters = process.argv.sli
  */
 function endWithReader(stdout: Writable): void {
   stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
+    // EIO: the terminal was closed.
+    if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
     if (stdout.listenerCount('error') === 1) process.exit();
   });
 }

@@ -27,3 +27,26 @@ export class CommandSignals implements Disposable {
     for (const name of signals) process.off(name, this.stop);
   }
 }
+
+/**
+ * Aborts when the terminal or the reader of the output is gone, as after a closed ssh session. SIGHUP may come twice,
+ * from the kernel and from the shell, so a second one does not end the process.
+ */
+export class HangUpSignal implements Disposable {
+  private readonly abort = new AbortController();
+  private readonly stop = (): void => this.abort.abort();
+
+  constructor() {
+    process.on('SIGHUP', this.stop);
+    for (const stream of [process.stdout, process.stderr]) stream.on('error', this.stop);
+  }
+
+  get signal(): AbortSignal {
+    return this.abort.signal;
+  }
+
+  [Symbol.dispose](): void {
+    process.off('SIGHUP', this.stop);
+    for (const stream of [process.stdout, process.stderr]) stream.off('error', this.stop);
+  }
+}

@@ -6,13 +6,13 @@ import { balanceOnce, planFor, planSummary } from '../balance/once.ts';
 import {
   defaultSlowestAnswerMs,
   defaultTolerancePercent,
-  interruptibly,
   type MoveFlags,
   runSettings,
   warnOfOwnThrottles,
 } from '../balance/session.ts';
 import { CommandError } from '../kit/command-error.ts';
-import { type Context, type Row, wholeNumber } from './context.ts';
+import { type CommonOptions, type Context, type Row, wholeNumber } from './context.ts';
+import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;
 const rateLimits = { least: 1e3, most: 1e12 };
@@ -63,35 +63,35 @@ export function addBalance(program: Command, context: Context): void {
     .command('balance')
     .description('spread partitions over the brokers by disk, traffic and leaders');
   const say = (line: string): void => context.say(line);
+  const log = (text: string): void => say(text.replace(/^/gm, `${new Date().toISOString()} `));
   const without = ['--without <ids>', 'empty these brokers, separated by commas', parseIds] as const;
 
   withTolerance(withMeasuring(balance.command('plan'), 10))
     .description('show what would move, and why; changes nothing')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
-      context.withClient(command, (client, { format }) =>
-        interruptibly(client, async (cluster, signal) => {
-          const settings = runSettings(flags, signal, say);
-          if ((await cluster.glance([])).moving.size > 0) {
-            throw new CommandError('Partitions are being moved. A plan can be made when they have arrived.');
-          }
-          if (flags.sample > 0) context.streams.stderr.write(`Measuring the traffic for ${flags.sample} s.\n`);
-          const weighed = await cluster.weigh(settings.sampleMs);
-          if (signal.aborted) throw new CommandError('Interrupted.');
-          const plan = planFor(weighed, settings);
-          if (format === 'json') say(JSON.stringify(planJson(plan), null, 2));
-          else printPlan(context, plan, flags.throttle);
-          context.status = plan.stuck.length > 0 ? 1 : 0;
-        }),
-      ),
+      withCluster(context, command, { waitMs: null, say }, async (cluster, signal) => {
+        const { format } = command.optsWithGlobals<CommonOptions>();
+        const settings = runSettings(flags, signal, say);
+        if ((await cluster.glance([])).moving.size > 0) {
+          throw new CommandError('Partitions are being moved. A plan can be made when they have arrived.');
+        }
+        if (flags.sample > 0) context.streams.stderr.write(`Measuring the traffic for ${flags.sample} s.\n`);
+        const weighed = await cluster.weigh(settings.sampleMs);
+        if (signal.aborted) throw new CommandError('Interrupted.');
+        const plan = planFor(weighed, settings);
+        if (format === 'json') say(JSON.stringify(planJson(plan), null, 2));
+        else printPlan(context, plan, flags.throttle);
+        context.status = plan.stuck.length > 0 ? 1 : 0;
+      }),
     );
 
   withTolerance(withMoving(balance.command('run')))
     .description('make a plan and carry it out; Ctrl-C stops it, and the same command continues')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
-      context.withClient(command, (client) =>
-        interruptibly(client, async (cluster, signal) => {
+      withCluster(context, command, { waitMs: null, say }, (cluster, signal) =>
+        cluster.withLease(async () => {
           await warnOfOwnThrottles(cluster, say);
           await balanceOnce(cluster, runSettings(flags, signal, say));
         }),
@@ -102,13 +102,10 @@ export function addBalance(program: Command, context: Context): void {
     .description('keep the cluster balanced until the command is stopped')
     .option('--every <seconds>', 'the pause between two looks', wholeNumber(1, daySeconds), 300)
     .action((flags: MoveFlags & { readonly every: number }, command: Command) =>
-      context.withClient(command, (client) =>
-        interruptibly(client, async (cluster, signal) => {
-          const log = (text: string): void => say(text.replace(/^/gm, `${new Date().toISOString()} `));
-          await warnOfOwnThrottles(cluster, log);
-          await balanceAlways(cluster, runSettings(flags, signal, log), 1000 * flags.every);
-        }),
-      ),
+      withCluster(context, command, { waitMs: null, say: log }, async (cluster, signal) => {
+        await warnOfOwnThrottles(cluster, log);
+        await balanceAlways(cluster, runSettings(flags, signal, log), 1000 * flags.every);
+      }),
     );
 }
 

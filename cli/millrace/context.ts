@@ -55,6 +55,7 @@ export class Context {
     try {
       return await connectTo({ bootstrap: server }, commandConfig, settings);
     } catch (error) {
+      if (error instanceof KafkaError) throw new CommandError(error.message);
       if (!(error instanceof CommandError) || error instanceof SettingsError) throw error;
       throw new CommandError(`${error.message}\n${adviceFor(server)}`);
     }

@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
-import { interruptibly, type MoveFlags, runSettings, warnOfOwnThrottles } from '../balance/session.ts';
+import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../balance/session.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { type NodeFlags, NodeWork } from '../node/node-work.ts';
 import { withMoving, withTolerance } from './balance.ts';
 import { type Context, wholeNumber } from './context.ts';
+import { withCluster } from './with-cluster.ts';
 
 const nodeId = wholeNumber(0);
 const timeout = ['--timeout <seconds>', 'give up when one wait takes longer (default: never)', wholeNumber(0)] as const;
@@ -16,16 +17,20 @@ const stopWith = [
   'a shell command that stops the node; it gets NODE_ID and NODE_HOST',
 ] as const;
 
+/** The commands wait for the lease, because a playbook may run them on all hosts at once. */
+function underLease(context: Context, command: Command, steps: (work: NodeWork) => Promise<void>): Promise<void> {
+  const flags = command.opts<NodeFlags>();
+  const say = (line: string): void => context.say(line);
+  return withCluster(context, command, { waitMs: 1000 * (flags.timeout ?? Infinity), say }, (cluster, signal, client) =>
+    cluster.withLease(() => steps(new NodeWork(client, cluster, flags, say, signal))),
+  );
+}
+
 /** The steps are loaded when they are needed: they bring the code that formats directories. */
 export function addNodeLife(program: Command, context: Context): void {
   const node = program.command('node').description('add, drain, replace and restart the nodes of a cluster, safely');
   const say = (line: string): void => context.say(line);
-  const withWork = (command: Command, steps: (work: NodeWork) => Promise<void>): Promise<void> =>
-    context.withClient(command, (client) =>
-      interruptibly(client, (cluster, signal) =>
-        steps(new NodeWork(client, cluster, command.opts<NodeFlags>(), say, signal)),
-      ),
-    );
+  const withWork = (command: Command, steps: (work: NodeWork) => Promise<void>) => underLease(context, command, steps);
 
   withTolerance(withMoving(node.command('add')))
     .description(

@@ -2,9 +2,11 @@ import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { describeMembers, lostVoters, type QuorumMember } from '../../client/quorum.ts';
+import { countUnderReplicated } from '../../client/under-replicated.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { quorumWarnings } from '../doctor/quorum-warnings.ts';
 import type { Context, Row } from './context.ts';
+import { describeMaintenance, maintenanceLines, twoVotersWarning } from './maintenance-status.ts';
 import { runChecks } from './run-checks.ts';
 import { statusChecks } from './status-checks.ts';
 import { describeTier } from './tier-status.ts';
@@ -19,16 +21,23 @@ export function addStatus(program: Command, context: Context): void {
         const nodes = await describeNodes(client, members);
         const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
         const tier = await describeTier(client, brokers);
+        const [maintenance, found] = await Promise.all([
+          describeMaintenance(client, brokers),
+          runChecks(client, statusChecks),
+        ]);
         const warnings = [
           ...quorumWarnings(members, server),
+          ...twoVotersWarning(members),
           ...tier.warnings,
-          ...(await runChecks(client, statusChecks)),
+          ...maintenance.warnings,
+          ...found,
         ];
         if (format === 'json') {
           const status = {
             nodes,
             partitions: await countPartitions(client),
             ...(tier.rows.length > 0 && { tier: tier.rows }),
+            ...maintenance.facts,
             warnings,
           };
           context.say(JSON.stringify(status, null, 2));
@@ -41,6 +50,7 @@ export function addStatus(program: Command, context: Context): void {
           context.say('');
           context.print(tier.rows, format);
         }
+        for (const line of maintenanceLines(maintenance.facts)) context.say(`\n${line}`);
         for (const { what, advice } of warnings) {
           context.say(`\n${context.style('yellow', 'warning')}  ${what}\n${advice}`);
         }
@@ -68,8 +78,7 @@ async function countPartitions(client: Client): Promise<Row> {
   return {
     topics: topics.length,
     partitions: partitions.length,
-    underReplicated: partitions.filter(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length)
-      .length,
+    underReplicated: (await countUnderReplicated(client, topics)).values().reduce((sum, count) => sum + count, 0),
     offline: partitions.filter(({ leader }) => leader < 0).length,
   };
 }

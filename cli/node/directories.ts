@@ -1,5 +1,6 @@
 /** The log directories of a node on this machine. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
 import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '../storage/log-directories.ts';
@@ -17,4 +18,23 @@ export function readDirectories(config: BrokerConfig): Promise<OwnDirectory[]> {
     meta: existsSync(path) ? await metaPropertiesOf(openDirectory(path)) : null,
   });
   return Promise.all(logDirectoryPaths(config).map(read));
+}
+
+/**
+ * As root, does the work as the owner of the directory, or of its nearest parent that exists. A service that runs as
+ * that user could not open files of root.
+ */
+export async function asOwnerOf(path: string, work: () => Promise<void>): Promise<void> {
+  if (process.geteuid?.() !== 0) return work();
+  if (!existsSync(path)) return asOwnerOf(dirname(path), work);
+  const { uid, gid } = statSync(path);
+  const ownGid = process.getegid!();
+  process.setegid!(gid);
+  process.seteuid!(uid);
+  try {
+    await work();
+  } finally {
+    process.seteuid!(0);
+    process.setegid!(ownGid);
+  }
 }

@@ -8,9 +8,10 @@ import { Mover } from '../balance/mover.ts';
 import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
 import type { ClusterSurvey } from '../balance/survey.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { countText } from '../kit/count-text.ts';
 import { unregisterController } from '../metadata-quorum/change-voters.ts';
 import type { NodeWork } from './node-work.ts';
-import { votersIn } from './safety.ts';
+import { partitionsText, votersIn } from './safety.ts';
 import {
   brokerResource,
   cordonKey,
@@ -18,6 +19,7 @@ import {
   isKnown,
   isUpIn,
   readSetting,
+  uncordon,
   untilBrokerIs,
   untilSafeToStop,
 } from './steps.ts';
@@ -34,6 +36,7 @@ export async function drainNode(work: NodeWork, id: number, moving: RunSettings,
     throw new CommandError(`Node ${id} cannot be removed: ${why}. Without --remove it is only emptied.`);
   }
   const isBroker = isKnown(id, survey, []);
+  if (removes) announceRemoval(work, id, isVoter ? voters.length - 1 : null);
   if (isBroker) await emptyBroker(work, id, { ...moving, leaving: [id], evensOut: false }, isUpIn(survey, id));
   if (!removes) {
     const again = isBroker ? `, and \`millrace node add ${id}\` fills it again` : '';
@@ -44,9 +47,31 @@ export async function drainNode(work: NodeWork, id: number, moving: RunSettings,
   if (isVoter && voters.length === 2) await giveUpOneOfTwo(work, id, isUpIn(survey, id));
   const isSilent = voters.some((each) => each.id === id && each.role === 'silent');
   if (isBroker ? isUpIn(await work.survey(), id) : !isSilent) await stop(work, id, survey, isBroker);
+  else if (isBroker)
+    work.say(
+      `Broker ${id} is down, so a cordon that it has stays. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
+    );
+  if (isBroker) await refuseLateReplicas(work, id);
   if (isVoter) await takeVote(work, id);
   await unregister(work, id, isBroker, isVoter);
   work.say(`Node ${id} has left the cluster.`);
+}
+
+/** @param votersLeft null if the node has no vote. */
+function announceRemoval(work: NodeWork, id: number, votersLeft: number | null): void {
+  work.say(`Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its vote'}.`);
+  if (votersLeft === null || votersLeft > 2) return;
+  const quorum = `a quorum of ${countText(votersLeft, 'voter')}`;
+  work.say(`Warning: that leaves ${quorum}, which survives no failure. \`millrace node add\` adds a controller.`);
+}
+
+/** A topic may be created between the removal of the cordon and the stop. */
+async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
+  const late = [...(await work.survey()).partitions.values()].filter(({ replicas }) => replicas.includes(id));
+  if (late.length === 0) return;
+  throw new CommandError(
+    `Broker ${id} got ${partitionsText(late)} before it stopped. Run the command again to move them.`,
+  );
 }
 
 async function emptyBroker(work: NodeWork, id: number, settings: RunSettings, isUp: boolean): Promise<void> {
@@ -60,6 +85,7 @@ async function emptyBroker(work: NodeWork, id: number, settings: RunSettings, is
 
 async function cordon(work: NodeWork, id: number): Promise<void> {
   work.say(`Cordoning broker ${id}, so that it gets no new replicas.`);
+  await work.cluster.confirmLease();
   try {
     await alterConfigs(work.client, brokerResource(id), { set: new Map([[cordonKey, '*']]) });
   } catch (error) {
@@ -81,6 +107,8 @@ async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker:
   const { stopWith } = work.flags;
   const daemon = stopWith === undefined ? await localDaemon(work, id, survey.clusterId) : null;
   await untilSafeToStop(work, id);
+  // The config outlives the registration, and only a broker that runs accepts a change to it.
+  if (isBroker) await uncordon(work, id, `Removing the cordon, so that a later broker ${id} does not inherit it.`);
   if (stopWith !== undefined) await runShell(work, stopWith, id, await hostOf(work, id, survey));
   else if (daemon !== null) await daemon.stop();
   else work.say(`Stop node ${id} now, on its machine.`);
@@ -93,6 +121,7 @@ async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker:
 
 async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter: boolean): Promise<void> {
   work.say(`Removing the registration of node ${id}.`);
+  await work.cluster.confirmLease();
   if (isBroker) {
     await work.waitFor(`broker ${id} is unregistered`, async () => {
       if (!(await work.survey()).brokers.some((each) => each.id === id)) return null;

@@ -7,7 +7,7 @@ import { formatNode } from '../cluster/prepare.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { readBrokerConfig } from '../kit/properties-file.ts';
 import { runningNodes } from '../server/stop-nodes.ts';
-import { type OwnDirectory, readDirectories } from './directories.ts';
+import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
 import type { NodeWork } from './node-work.ts';
 import { partitionsText, votersIn } from './safety.ts';
 import { isKnown, isUpIn, uncordon, untilBrokerIs, untilWhole } from './steps.ts';
@@ -48,11 +48,14 @@ async function meet(work: NodeWork, file: string): Promise<Newcomer> {
 /** Formats, starts and gives the vote, as far as that is not done yet. */
 async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Newcomer): Promise<void> {
   const { nodeId: id } = config;
+  const { startWith } = work.flags;
   if (empty.length > 0) {
     work.say(`Formatting ${empty.map(({ path }) => path).join(', ')} for cluster ${survey.clusterId}.`);
-    await formatNode(file, survey.clusterId, config.voters.length > 0 ? [] : ['--no-initial-controllers']);
+    const format = () =>
+      formatNode(file, survey.clusterId, config.voters.length > 0 ? [] : ['--no-initial-controllers']);
+    // Without `--start-with` the node runs as the user of this command.
+    await (startWith === undefined ? format() : asOwnerOf(empty[0].path, format));
   }
-  const { startWith } = work.flags;
   if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} runs already.`);
   else if (startWith === undefined) await startHere(work, id, [file]);
   else await runShell(work, startWith, id, hostOfOwn(config));
@@ -73,7 +76,7 @@ export async function addNode(work: NodeWork, fileOrId: string | number, fill: R
   if (isBroker) {
     await untilBrokerIs(work, id, 'up');
     work.say(`Broker ${id} serves.`);
-    await uncordon(work, id);
+    await uncordon(work, id, `Opening broker ${id} for new replicas.`);
     if (fill !== null) await balanceOnce(work.cluster, fill);
   }
   work.say(`Node ${id} is part of the cluster.`);
@@ -108,6 +111,7 @@ export async function replaceNode(work: NodeWork, file: string): Promise<void> {
       const advice = 'Start the other brokers that have them, if there are any. --force goes on without their records.';
       throw new CommandError(`No broker that is up has all records of ${partitionsText(alone)}. ${advice}`);
     }
+    if (alone.length > 0) work.say(`Giving up the records that only node ${id} had in ${partitionsText(alone)}.`);
   }
   await bringUp(work, newcomer);
   if (isBroker) await untilWhole(work, id);

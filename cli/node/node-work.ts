@@ -8,6 +8,7 @@ import { timeText } from '../balance/explain.ts';
 import type { LiveCluster } from '../balance/live-cluster.ts';
 import { askTimeoutMs, type ClusterSurvey } from '../balance/survey.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { pause } from '../kit/pause.ts';
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
@@ -30,6 +31,7 @@ export class NodeWork {
   readonly flags: NodeFlags;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
+  private isInterruptible = true;
 
   constructor(client: Client, cluster: LiveCluster, flags: NodeFlags, say: NodeWork['say'], signal: AbortSignal) {
     this.client = client;
@@ -47,6 +49,20 @@ export class NodeWork {
     return describeMembers((key, request) => this.client.call(key, request, { timeoutMs: askTimeoutMs }));
   }
 
+  /** A first signal takes effect only after these steps. */
+  async uninterruptibly(reason: string, steps: () => Promise<void>): Promise<void> {
+    if (this.signal.aborted) throw new CommandError('Interrupted.');
+    const explain = (): void => this.say(`${reason} A second Ctrl-C ends the command at once.`);
+    this.signal.addEventListener('abort', explain);
+    this.isInterruptible = false;
+    try {
+      await steps();
+    } finally {
+      this.isInterruptible = true;
+      this.signal.removeEventListener('abort', explain);
+    }
+  }
+
   /**
    * Asks until nothing is in the way, and says what is. A cluster that does not answer is in the way too: its nodes come
    * and go. Throws CommandError after `--timeout` and on a signal.
@@ -55,7 +71,8 @@ export class NodeWork {
     const startMs = this.cluster.nowMs();
     let sayAtMs = startMs + silentMs;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(longestPauseMs, 1.3 * pauseMs)) {
-      if (this.signal.aborted) throw new CommandError(`Interrupted while waiting until ${what}.`);
+      const signal = this.isInterruptible ? this.signal : undefined;
+      if (signal?.aborted) throw new CommandError(`Interrupted while waiting until ${what}.`);
       const found = await obstacle().catch((error: unknown) => {
         if (!isError(error) || (error instanceof KafkaError && !mayPass(error))) throw error;
         return error.message;
@@ -69,7 +86,7 @@ export class NodeWork {
         this.say(`Waiting until ${what}: ${found}.`);
         sayAtMs = nowMs + repeatMs;
       }
-      await this.cluster.sleep(pauseMs);
+      await pause(pauseMs, signal);
     }
   }
 }

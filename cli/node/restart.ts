@@ -3,7 +3,16 @@ import type { ClusterSurvey } from '../balance/survey.ts';
 import { CommandError } from '../kit/command-error.ts';
 import type { NodeWork } from './node-work.ts';
 import { isCaughtUp, quorumRisks, votersIn } from './safety.ts';
-import { hostOf, isKnown, readRisks, refuseLasting, untilBrokerIs, untilSafeToStop, untilWhole } from './steps.ts';
+import {
+  hostOf,
+  isKnown,
+  isUpIn,
+  readRisks,
+  refuseLasting,
+  untilBrokerIs,
+  untilSafeToStop,
+  untilWhole,
+} from './steps.ts';
 import { localDaemon, type NodeSwitch, runShell } from './switches.ts';
 
 /** @param named null for all that run. */
@@ -35,6 +44,10 @@ async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Prom
   if (stopWith !== startWith) throw new CommandError('--stop-with and --start-with are needed together.');
   const daemon = await localDaemon(work, id, survey.clusterId);
   if (daemon !== null) return daemon;
+  if (isKnown(id, survey, []) && !isUpIn(survey, id)) {
+    const advice = 'Start it on its machine, for example with `kafka-server-start.sh -daemon FILE`';
+    throw new CommandError(`Node ${id} is down. ${advice}, or give --stop-with and --start-with.`);
+  }
   const example =
     "--stop-with 'ssh $NODE_HOST sudo systemctl stop millrace' --start-with 'ssh $NODE_HOST sudo systemctl start millrace'";
   throw new CommandError(
@@ -49,15 +62,17 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
   const { brokers } = await work.survey();
   // With `--force` nobody may be left to tell that the node is down.
   const isWatched = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
-  try {
-    await nodeSwitch.stop();
-    // Until then the cluster would take the old process for the new one, and its replicas for caught up.
-    if (isBroker && isWatched) await untilBrokerIs(work, id, 'down');
-    await nodeSwitch.start();
-  } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    throw new CommandError(`${error.message}\nNode ${id} may be down now. No further node was stopped.`);
-  }
+  await work.uninterruptibly(`Node ${id} is started again before the command ends.`, async () => {
+    try {
+      await nodeSwitch.stop();
+      // Until then the cluster would take the old process for the new one, and its replicas for caught up.
+      if (isBroker && isWatched) await untilBrokerIs(work, id, 'down');
+      await nodeSwitch.start();
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      throw new CommandError(`${error.message}\nNode ${id} may be down now. No further node was stopped.`);
+    }
+  });
   if (isBroker) await untilWhole(work, id);
   if (isVoter) await untilHeard(work, id);
   work.say(`Node ${id} is back.`);

@@ -21,9 +21,10 @@ export async function readSetting(work: NodeWork, id: number, key: string): Prom
 }
 
 /** Takes back the cordon of a drain. One on single directories is the operator's, and stays. */
-export async function uncordon(work: NodeWork, id: number): Promise<void> {
+export async function uncordon(work: NodeWork, id: number, message: string): Promise<void> {
   if ((await readSetting(work, id, cordonKey)) !== '*') return;
-  work.say(`Opening broker ${id} for new replicas.`);
+  work.say(message);
+  await work.cluster.confirmLease();
   await alterConfigs(work.client, brokerResource(id), { set: new Map([[cordonKey, '']]) });
   await work.waitFor(`broker ${id} is open`, async () =>
     (await readSetting(work, id, cordonKey)) === '*' ? 'it has not heard of the change yet' : null,
@@ -63,6 +64,7 @@ export async function untilSafeToStop(work: NodeWork, id: number): Promise<void>
     refuseLasting(work, id, risks);
     return risks.find(({ isLasting }) => !isLasting)?.text ?? null;
   });
+  await work.cluster.confirmLease();
 }
 
 export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'): Promise<void> {

@@ -20,6 +20,7 @@ export function mayChangeVoters(members: readonly QuorumMember[]): boolean {
 
 async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Promise<void> {
   work.say(`Taking the vote from directory ${directoryId} of node ${id}.`);
+  await work.cluster.confirmLease();
   const removal = { id, directoryId: directoryId!, isDryRun: false, unregisters: false };
   await Array.fromAsync(removeController(work.client, removal)).catch(unlessDone);
 }
@@ -40,6 +41,7 @@ export function giveVote(
     if (self === undefined || !isCaughtUp(self)) return 'it has not copied the metadata log yet';
     if (voter !== undefined) await removeVote(work, voter);
     work.say(`Giving node ${id} a vote.`);
+    await work.cluster.confirmLease();
     await addController(work.client, properties, false).catch(unlessDone);
     return 'the change is not committed yet';
   });

@@ -81,7 +81,8 @@ async function takeFileLock(directory: string): Promise<FileLock | null> {
     if (lock !== 'unsupported') return lock;
   } catch (error) {
     if (error instanceof DirectoryLockError) throw error;
-    throw new DirectoryLockError('unavailable', directory, `cannot be locked: ${messageOf(error)}`);
+    const detail = `cannot be locked: ${messageOf(error)}${await foreignOwnerText([directory, path])}`;
+    throw new DirectoryLockError('unavailable', directory, detail);
   }
   // Without POSIX locks the socket still keeps Millrace processes apart, and the kernel's list shows Apache Kafka's
   // lock.
@@ -90,6 +91,17 @@ async function takeFileLock(directory: string): Promise<FileLock | null> {
   }
   if ((await lockHolder(path)) !== null) throw await held(directory);
   return null;
+}
+
+/** Names the usual cause of a failure to lock: another user, often root, has formatted the directory. */
+async function foreignOwnerText(paths: readonly string[]): Promise<string> {
+  const own = process.geteuid?.();
+  for (const [at, found] of (await Promise.allSettled(paths.map((path) => stat(path)))).entries()) {
+    if (!own || found.status === 'rejected' || found.value.uid === own) continue;
+    const owner = found.value.uid === 0 ? 'root' : `user ${found.value.uid}`;
+    return `; ${paths[at]} belongs to ${owner}, and the node runs as user ${own} (chown -R changes the owner)`;
+  }
+  return '';
 }
 
 /** An abstract name belongs to the process that listens on it, and disappears with it. */

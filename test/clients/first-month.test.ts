@@ -147,6 +147,17 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   const isMoving = async () => (await listReassignments(client)).keys().some((name) => name.startsWith('orders'));
   const { printed, ended } = millrace.begin(`${drain} 1kB`);
   await until(isMoving, 'the drain has begun');
+  assert.match(
+    await millrace.run('balance run --sample 0', 1),
+    /`millrace node drain \d+` .* holds the cluster's lease/,
+  );
+  await allInformed();
+  const during = JSON.parse(await millrace.run('status --format json'));
+  assert.deepEqual(
+    [during.lease.command, during.throttleBytesPerSecond, during.cordoned, during.partitions.underReplicated],
+    [`node drain ${fourth.id}`, 1317, [fourth.id], 0],
+  );
+  assert.match(await millrace.run('topic list'), /orders +12 +4 +0 +0/);
   process.emit('SIGINT', 'SIGINT');
   assert.equal(await ended, 1);
   assert.match(printed.text, /Cancelled \d+ unfinished move.*\nStopped: the run was interrupted/);
@@ -157,6 +168,7 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   process.kill(Number(readFileSync(join(first.home, 'drain.pid'), 'utf8')), 'SIGKILL');
   await killed;
   assert.equal((await throttles()).length, 4);
+  assert.match(await millrace.run('status'), /The lease has expired[\s\S]*left a replication throttle/);
   assert.match(
     await millrace.run(`${drain} 50MB`),
     /An earlier run left \d+ moves? unfinished[\s\S]*has no partitions/,
@@ -171,6 +183,9 @@ step(
       JSON.parse(await millrace.run('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
       0,
     );
+    for (const command of ['status', 'balance plan --sample 0']) {
+      assert.match(await millrace.run(command), new RegExp(`Broker ${fourth.id} is cordoned`));
+    }
     assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Opening broker/);
     const replicas = three.map(({ id }) => id);
     await alterReassignments(
@@ -192,7 +207,10 @@ step(
 );
 
 step('week 3: the broker leaves', async () => {
-  assert.match(await page.next(), /Cordoning[\s\S]*Stopping node[\s\S]*has left the cluster/);
+  assert.match(
+    await page.next(),
+    /^Node \d+ will be stopped[\s\S]*Cordoning[\s\S]*Removing the cordon[\s\S]*Stopping node[\s\S]*has left the cluster/m,
+  );
   await until(() => !isRunning(pidOf(fourth.home, fourth.id)!), 'its process has ended');
   await page.kill(fourth);
   assert.equal(await replicasOn(fourth), 0);

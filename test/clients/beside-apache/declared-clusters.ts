@@ -7,6 +7,7 @@ import { run } from '../../../cli/millrace.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
+import { assertExclusive } from '../lease-checks.ts';
 import { nodes } from './pair.ts';
 
 const others = `
@@ -31,4 +32,8 @@ test('a file is applied, and a second run changes nothing', async (t) => {
     assert.equal(await apply(nodes.ours.bootstrap), theirs);
     for (const { bootstrap } of [nodes.ours, nodes.theirs]) assert.equal(await apply(bootstrap), '');
   }
+});
+
+test("the lease is exclusive on Apache Kafka's broker too", async (t) => {
+  if (requireApacheKafka(t)) await assertExclusive(nodes.theirs.bootstrap);
 });

@@ -56,6 +56,10 @@ export class SimulatedCluster implements MovableCluster {
     this.events.push({ atMs: this.timeMs + ms, happen });
   }
 
+  withLease(work: () => Promise<void>): Promise<void> {
+    return work();
+  }
+
   forgetEvents(): void {
     this.events = [];
   }

@@ -1,0 +1,58 @@
+/** The process behind a claim on the lease. */
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import { hostname } from 'node:os';
+
+export interface LeaseHolder {
+  /** Without options, which may contain secrets: `node restart 1 2`. */
+  readonly command: string;
+  readonly host: string;
+  readonly pid: number;
+  /** Equal for processes that see each other's pids; empty where the system does not tell. */
+  readonly pidNamespace: string;
+}
+
+const bootIdFile = '/proc/sys/kernel/random/boot_id';
+const namespaceLink = '/proc/self/ns/pid';
+
+function ownPidNamespace(): string {
+  if (!existsSync(bootIdFile) || !existsSync(namespaceLink)) return '';
+  return `${readFileSync(bootIdFile, 'utf8').trim()} ${readlinkSync(namespaceLink)}`;
+}
+
+export function thisProcess(command: string): LeaseHolder {
+  return { command, host: hostname(), pid: process.pid, pidNamespace: ownPidNamespace() };
+}
+
+/** True only if the holder ran on this machine and its process has ended, so nobody needs to wait for the expiry. */
+export function hasExited({ host, pid, pidNamespace }: LeaseHolder): boolean {
+  if (pidNamespace === '' || pidNamespace !== ownPidNamespace() || host !== hostname() || !(pid > 0)) return false;
+  try {
+    process.kill(pid, 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}
+
+export function holderText(holder: Omit<LeaseHolder, 'pidNamespace'> | null): string {
+  return holder === null
+    ? 'another command'
+    : `\`millrace ${holder.command}\` (process ${holder.pid} on ${holder.host})`;
+}
+
+/** One entry of a list config, so it has no comma. */
+export function encodeHolder(holder: LeaseHolder): string {
+  return new URLSearchParams({ ...holder, pid: String(holder.pid) }).toString();
+}
+
+export function decodeHolder(text: string): LeaseHolder {
+  const fields = new URLSearchParams(text);
+  // The text comes from the cluster and goes to a terminal.
+  const field = (name: keyof LeaseHolder): string => (fields.get(name) ?? '').replace(/\p{Cc}/gu, '\u{fffd}');
+  return {
+    command: field('command'),
+    host: field('host'),
+    pid: Number.parseInt(field('pid'), 10) || 0,
+    pidNamespace: field('pidNamespace'),
+  };
+}

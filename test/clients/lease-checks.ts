@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { ClusterClaims } from '../../cli/lease/claims.ts';
+import { clusterLease } from '../../cli/lease/cluster-lease.ts';
+import { thisProcess } from '../../cli/lease/holder.ts';
+import type { Lease } from '../../cli/lease/lease.ts';
+import { connect } from '../../client/client.ts';
+import { until } from '../support/nodes/until.ts';
+
+/** Holds the lease as `millrace test` during the work. */
+export async function holding(bootstrap: string, work: (lease: Lease) => Promise<void>): Promise<void> {
+  await using client = await connect({ bootstrap });
+  const { signal } = new AbortController();
+  await clusterLease(client, { holder: thisProcess('test'), waitMs: Infinity, signal, say: () => {} })(work);
+}
+
+/** Four commands that start at once get the lease one after the other, and leave no claim behind. */
+export async function assertExclusive(bootstrap: string): Promise<void> {
+  const events: string[] = [];
+  const work = async (lease: Lease): Promise<void> => {
+    events.push('begin');
+    await lease.confirm();
+    events.push('end');
+  };
+  await Promise.all(Array.from({ length: 4 }, () => holding(bootstrap, work)));
+  assert.deepEqual(events, Array(4).fill(['begin', 'end']).flat());
+  await using client = await connect({ bootstrap });
+  await until(async () => (await new ClusterClaims(client).read()).length === 0, 'no claim is left');
+}

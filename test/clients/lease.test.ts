@@ -1,0 +1,59 @@
+/** The lease on a real node. test/unit/cli/lease has its expiry and its races, on a simulated clock. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { TestCluster } from '../support/nodes/cluster.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { until } from '../support/nodes/until.ts';
+import { assertExclusive, holding } from './lease-checks.ts';
+
+const cluster = await TestCluster.start([{ id: 1 }], { after });
+const bootstrap = cluster.bootstrap();
+const millrace = new MillraceHere(bootstrap);
+
+test('commands that start at once get the lease in turn', () => assertExclusive(bootstrap));
+
+test('status names the holder, and no node command begins while it holds the lease', async () => {
+  await holding(bootstrap, async () => {
+    assert.match(
+      await millrace.run('status'),
+      new RegExp(`is held by \`millrace test\` \\(process ${process.pid} on `),
+    );
+    for (const command of ['add 1', 'drain 1', `replace ${cluster.node(1).file}`, 'restart 1']) {
+      assert.match(await millrace.run(`node ${command} --timeout 0`, 1), /^Gave up .* `millrace test` .* holds it/);
+    }
+  });
+  assert.equal(JSON.parse(await millrace.run('status --format json')).lease, null);
+});
+
+test('the lease survives a restart of the only node, and a waiting command gets it only afterwards', async () => {
+  let waiting: ReturnType<MillraceHere['begin']> | undefined;
+  await holding(bootstrap, async (lease) => {
+    waiting = millrace.begin('node add 1 --no-fill');
+    await until(() => waiting!.printed.text.includes('holds it'), 'the second command waits');
+    await cluster.node(1).stop();
+    await cluster.node(1).start();
+    await lease.confirm();
+    assert.doesNotMatch(waiting.printed.text, /serves/);
+  });
+  assert.equal(await waiting!.ended, 0, waiting!.printed.text);
+});
+
+for (const signal of ['SIGINT', 'SIGHUP'] as const) {
+  test(`a second restart waits for the first, which starts its node again after ${signal}`, async (t) => {
+    const [log, go] = ['log', 'go'].map((name) => join(tempDirFor(t), name));
+    const stopWith = `--stop-with 'echo stop >> ${log}; until test -e ${go}; do sleep 0.05; done'`;
+    const restart = `node restart 1 --force ${stopWith} --start-with 'echo start >> ${log}'`;
+    const first = millrace.begin(restart);
+    await until(() => existsSync(log), 'the first command stops its node');
+    const second = millrace.begin(restart);
+    await until(() => second.printed.text.includes('`millrace node restart 1`'), 'the second command waits');
+    process.emit(signal, signal);
+    writeFileSync(go, '');
+    assert.deepEqual([await first.ended, await second.ended], [1, 1]);
+    assert.match(first.printed.text, /Node 1 is started again before the command ends/);
+    assert.equal(readFileSync(log, 'utf8'), 'stop\nstart\n');
+  });
+}

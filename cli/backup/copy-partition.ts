@@ -94,8 +94,13 @@ export class PartitionCopy {
     for (const each of this.segments) this.noteEpochs(each);
     const base = this.segments.length > 0 ? before!.base : null;
     const isWhole = await this.copyAll(tiered);
-    // A tombstone or marker may have come and gone unseen, and the older segments still have what it removed.
-    if (base !== null && now.isCompacted && this.hasGaps && Date.now() - earlier!.takenAtMs >= now.deleteRetentionMs) {
+    // A tombstone or marker may have come and gone unseen, and the older segments still have what it removed. The
+    // topic's present configuration does not tell: it may have been changed and changed back since the last backup.
+    if (
+      base !== null &&
+      this.hasGaps &&
+      (!earlier!.isOwn || Date.now() - earlier!.takenAtMs >= now.deleteRetentionMs)
+    ) {
       return new PartitionCopy(this.copying, this.topic, partition, now).run(undefined, tiered);
     }
     const { segments } = this;
@@ -219,7 +224,7 @@ export class PartitionCopy {
     if (offset <= this.nextOffset) return;
     const last = this.segments.pop();
     if (last === undefined) this.startOffset = offset;
-    else this.segments.push({ ...last, endOffset: offset - 1 });
+    else this.segments.push({ ...last, endOffset: offset - 1, hasGaps: true });
     this.nextOffset = offset;
   }
 

@@ -42,7 +42,7 @@ export async function create(command: Command, context: Context): Promise<void> 
     throw new CommandError('--metrics needs --every; a command that ends writes them with --metrics-file');
   }
   const note = (text: string): void => void context.streams.stderr.write(`${printable(text)}\n`);
-  await withPlace(flags.to, flags.config, async (place, properties) => {
+  await withPlace(flags.to, flags.config, context, async (place, properties) => {
     const lateAfterMs = flags.lateAfter ?? (every === undefined ? defaultLateAfterMs : 3 * every);
     using metrics = new BackupMetrics(place.objects.address, flags.topics ?? null, lateAfterMs);
     using signals = new CommandSignals();
@@ -57,7 +57,7 @@ export async function create(command: Command, context: Context): Promise<void> 
     };
     const failed = (error: Error): void => {
       metrics.failureCount++;
-      note(`${new Date().toISOString()} The backup failed: ${error.message}`);
+      for (const line of `${new Date().toISOString()} The backup failed: ${error.message}`.split('\n')) note(line);
     };
     try {
       await (every === undefined ? once() : repeat(every, once, failed, signals.signal));

@@ -12,15 +12,18 @@ import { highestTransactionalProducer, noAccess, readAccess } from './access.ts'
 import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partition.ts';
 import { type Cut, type TopicCut, takeCut } from './cut.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
+import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
 import { inParallel, requestsAtOnce, Turns } from './in-parallel.ts';
 import { Lock } from './locks.ts';
+import { lossesOf } from './losses.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
 import type { BackupPlace } from './place.ts';
 import { sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
 import { mayPass, patienceMs, type Reading, TopicGone } from './stored-log.ts';
 import { type TieredSegments, tieredSegments } from './tier-copies.ts';
+import { topicPattern } from './topic-patterns.ts';
 
 const mostRounds = 5;
 const mostFetchBytes = 4 * 1024 * 1024;
@@ -56,7 +59,10 @@ export interface Created {
 interface CopiedTopic {
   readonly cut: TopicCut;
   readonly settings: SavedSettings;
-  readonly earlier: EarlierTopic | undefined;
+  /** In the backup before. */
+  readonly saved: EarlierTopic | undefined;
+  /** What this round builds on: that, or the round before. */
+  readonly earlier: (EarlierTopic & { readonly isOwn: boolean }) | undefined;
   readonly partitions: PartitionEntry[];
   readonly takenAtMs: number;
 }
@@ -105,22 +111,25 @@ class BackupRun {
     const clusterId = (await client.call(apiKey.Metadata, { topics: [] })).clusterId ?? '';
     const warn = (text: string): void => void this.warnings.add(text);
     const access = selection === null ? await this.patiently(() => readAccess(client, warn)) : noAccess;
-    if (!this.options.isFull) await this.earlier.read(this.place.segments, clusterId, selection);
+    await this.earlier.read(clusterId, selection, this.options.isFull);
     this.sawProducer(this.earlier.highestProducerId);
     // The cut is not throttled: commits may be waiting for it.
     const unpaced = { client, signal, fetchBytes: mostFetchBytes, pace: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
-    const { takenAtMs } = await this.copyInRounds(unpaced, groups);
+    const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
     const cuts = [...this.topics.values()].map(({ cut }) => cut);
     const groupsPart = await this.patiently(() => groups.finish(cuts, selection === null, this.isWhole));
     this.sawProducer(await this.patiently(() => highestTransactionalProducer(client)));
+    const topics = await this.writeTopics();
+    this.warnOfLosses({ topics, internalTopicIds });
     const manifest: Manifest = {
       id: `${new Date(takenAtMs).toISOString().replace(/[-:.]/g, '')}-${randomBytes(3).toString('hex')}`,
       clusterId,
       takenAtMs,
       selection,
       highestProducerId: String(this.highestProducerId),
-      topics: await this.writeTopics(),
+      topics,
+      internalTopicIds,
       groups: await this.place.writeGroups(groupsPart),
       access: await this.place.writeAccess(access),
       addedBytes: this.addedBytes,
@@ -131,13 +140,13 @@ class BackupRun {
   }
 
   private async copyInRounds(unpaced: Reading, groups: GroupReader): Promise<Cut> {
-    const patterns = this.options.topics?.map((name) => new RegExp(`^${RegExp.escape(name).replaceAll('\\*', '.*')}$`));
+    const patterns = this.options.topics?.map(topicPattern);
     const isWanted = (name: string): boolean => patterns?.some((pattern) => pattern.test(name)) ?? true;
     for (let round = 1; ; round++) {
       await this.patiently(() => groups.readShareGroups());
       const cut = await takeCut(unpaced, isWanted);
-      const unmet = patterns?.findIndex((pattern) => !cut.topics.some(({ topic }) => pattern.test(topic.name))) ?? -1;
-      if (unmet >= 0) throw new CommandError(`The cluster has no topic ${this.options.topics![unmet]} to back up`);
+      for (const name of cut.restoring) this.leaveOut(name, 'it is being restored');
+      this.checkSelection(cut);
       const doubts = new Map<string, CopiedPartition['doubt']>();
       const ofGroups = await groups.readCommits(cut.offsets, cut.takenAtMs);
       if (ofGroups !== null) doubts.set('__consumer_offsets', ofGroups);
@@ -149,6 +158,42 @@ class BackupRun {
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
       }
       return cut;
+    }
+  }
+
+  /** A name that has never matched is taken for a typo. A topic that is gone must not stop the backups of the others. */
+  private checkSelection({ topics, restoring }: Cut): void {
+    const names = topics.map(({ topic }) => topic.name);
+    for (const wanted of this.options.topics ?? []) {
+      const pattern = topicPattern(wanted);
+      if (names.some((name) => pattern.test(name))) continue;
+      const isRestoring = restoring.some((name) => pattern.test(name));
+      if (names.length === 0 && isRestoring) throw new CommandError(`Topic ${wanted} is being restored`);
+      if (isRestoring) continue;
+      if (names.length === 0 || this.earlier.previous === null) {
+        throw new CommandError(`The cluster has no topic ${wanted} to back up`);
+      }
+      this.warnings.add(`topic ${wanted} is left out: the cluster no longer has it`);
+    }
+  }
+
+  private warnOfLosses(now: Pick<Manifest, 'topics' | 'internalTopicIds'>): void {
+    for (const { cut, settings, partitions, saved } of this.topics.values()) {
+      const topic = {
+        name: cut.topic.name,
+        settings,
+        starts: cut.starts,
+        partitions,
+        earlier: saved?.partitions ?? [],
+      };
+      for (const warning of lossesOf(topic, Date.now())) this.warnings.add(warning);
+    }
+    const { previous } = this.earlier;
+    if (previous !== null && isRebuilt(previous, now)) {
+      this.warnings.add(
+        `the cluster has none of the topic ids of backup ${previous.id}, so it may have been rebuilt under its old id. ` +
+          `\`millrace backup restore --backup ${previous.id}\` restores that backup, and prune keeps it`,
+      );
     }
   }
 
@@ -188,10 +233,11 @@ class BackupRun {
       const { id, name } = cut.topic;
       const settings = all.get(name);
       if (settings === undefined) return this.leaveOut(name, 'it was deleted during the backup');
-      if (settings.own['millrace.restore.source']) return this.leaveOut(name, 'it is being restored');
       const last = this.topics.get(id);
-      const earlier = last === undefined ? await this.earlier.topic(id) : { ...last, parts: last.earlier?.parts ?? [] };
-      planned.set(id, { cut, settings, earlier, partitions: [], takenAtMs });
+      const saved = last === undefined ? await this.earlier.topic(id) : last.saved;
+      const reused = this.options.isFull ? undefined : saved && { ...saved, isOwn: false };
+      const earlier = last === undefined ? reused : { ...last, parts: last.earlier?.parts ?? [], isOwn: true };
+      planned.set(id, { cut, settings, saved, earlier, partitions: [], takenAtMs });
     });
     return planned;
   }
@@ -215,7 +261,7 @@ class BackupRun {
     const isPlain =
       !settings.isCompacted && !Object.keys(settings.own).some((key) => /^millrace\.(delayed|retry)\./.test(key));
     return new PartitionCopy(copying, cut.topic, partition, now).run(
-      entry && { entry, takenAtMs: earlier!.takenAtMs },
+      entry && { entry, takenAtMs: earlier!.takenAtMs, isOwn: earlier!.isOwn },
       (isPlain && tiered?.(cut.topic.id, partition)) || [],
     );
   }

@@ -18,6 +18,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { commitHoldField, longestCommitHoldMs } from '../../engine/protocol/backup-fields.ts';
 import { decodeTransactionRecord } from '../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../kit/command-error.ts';
+import { restoreMarks } from '../restore/unfinished.ts';
 import { LogCut, mayPass, patienceMs, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
 const offsetsTopic = '__consumer_offsets';
@@ -35,6 +36,9 @@ export interface TopicCut {
 export interface Cut {
   readonly takenAtMs: number;
   readonly topics: readonly TopicCut[];
+  /** Wanted topics that are being restored. Their leaders do not tell their offsets. */
+  readonly restoring: readonly string[];
+  readonly internalTopicIds: readonly string[];
   /** Null: no group has committed yet. */
   readonly offsets: TopicCut | null;
 }
@@ -60,6 +64,8 @@ export async function takeCut(reading: Reading, isWanted: (topic: string) => boo
 /** Returns the reason if it fails. */
 async function tryCut(reading: Reading, isOfData: (name: string) => boolean, holds: boolean): Promise<Cut | string> {
   const { client } = reading;
+  const marks = [...(await restoreMarks(client))];
+  const restoring = new Set(marks.filter(([name, mark]) => mark !== '' && isOfData(name)).map(([name]) => name));
   const log = await client.admin.findTopic(transactionTopic);
   const offsets = await client.admin.findTopic(offsetsTopic);
   const coordinators = [...new Set(log?.partitions.map(({ leader }) => leader))];
@@ -74,7 +80,7 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
         ids = await ask();
       }
     }
-    seen = await readEnds(client, log, offsets, isOfData, ask);
+    seen = await readEnds(client, log, offsets, (name) => isOfData(name) && !restoring.has(name), ask);
   } finally {
     // A hold that cannot be ended ends by itself.
     if (holds) await Promise.allSettled([ask(0)]);
@@ -98,6 +104,8 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
   return {
     takenAtMs: seen.atMs,
     topics: topics.map(({ name }) => cuts.get(name)!),
+    restoring: [...restoring],
+    internalTopicIds: [...now.values()].filter(({ name }) => isBrokersTopic(name)).map(({ id }) => id),
     offsets: cuts.get(offsetsTopic) ?? null,
   };
 }

@@ -1,5 +1,4 @@
 /** What a place already has of a cluster. A damaged backup is passed over: its records are copied again. */
-import type { SegmentStore } from '../../engine/base/segment-store.ts';
 import { DamagedBackup } from './documents.ts';
 import type { EarlierGroups } from './groups.ts';
 import type { Manifest, PartitionEntry, PartName, SegmentEntry, TopicEntry } from './manifest.ts';
@@ -19,6 +18,8 @@ export interface EarlierTopic {
 export class EarlierBackups {
   highestProducerId = -1n;
   groups: EarlierGroups | null = null;
+  /** The last backup with the same selection of topics. */
+  previous: Manifest | null = null;
   private readonly place: BackupPlace;
   private readonly note: (text: string) => void;
   /** By topic id, from the newest backup that has it. */
@@ -30,8 +31,8 @@ export class EarlierBackups {
     this.note = note;
   }
 
-  /** Reads back to the last backup with the same selection of topics. */
-  async read(store: SegmentStore, clusterId: string, selection: Manifest['selection']): Promise<void> {
+  /** Reads back to the last backup with the same selection of topics. A full backup only compares itself with them. */
+  async read(clusterId: string, selection: Manifest['selection'], isFull: boolean): Promise<void> {
     for (const id of (await this.place.backupIds()).slice(-mostManifests).reverse()) {
       const manifest = await this.unlessDamaged(this.place.manifest(id));
       if (manifest?.clusterId !== clusterId) continue;
@@ -41,12 +42,13 @@ export class EarlierBackups {
       const producerId = BigInt(manifest.highestProducerId);
       if (producerId > this.highestProducerId) this.highestProducerId = producerId;
       if (manifest.selection?.join() !== selection?.join()) continue;
-      const part = await this.unlessDamaged(this.place.groups(manifest));
+      this.previous = manifest;
+      const part = isFull ? undefined : await this.unlessDamaged(this.place.groups(manifest));
       if (part !== undefined) this.groups = { manifest, part };
       break;
     }
-    if (this.topics.size === 0) return;
-    for await (const { segment } of store.list(null)) {
+    if (isFull || this.topics.size === 0) return;
+    for await (const { segment } of this.place.segments.list(null)) {
       const key = segment.topicId + segment.segmentId;
       this.objectCounts.set(key, (this.objectCounts.get(key) ?? 0) + 1);
     }

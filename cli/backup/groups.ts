@@ -5,7 +5,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { TopicCut } from './cut.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
-import type { GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
+import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';
 import { readSettings } from './settings.ts';
 import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
@@ -105,11 +105,16 @@ export class GroupReader {
     const { client } = this.reading;
     const cuts = new Map(topics.map((each) => [each.topic.name, each]));
     const offsets = new Map<string, GroupOffset[]>();
+    const endOf = ({ topic, topicId, partition }: Pick<KnownOffset, 'topic' | 'topicId' | 'partition'>) => {
+      const cut = cuts.get(topic);
+      return topicId === null || topicId === cut?.topic.id ? cut?.ends[partition] : undefined;
+    };
+    const upTo = (end: number, history: readonly Commit[]): Commit[] =>
+      history.map((commit) => ({ ...commit, offset: Math.min(commit.offset, end) }));
     for (const { group, topicId, ...each } of [...this.replay.offsets, ...this.withEarlierStarts()]) {
-      const cut = cuts.get(each.topic);
-      const end = cut?.ends[each.partition];
-      if (end === undefined || (topicId !== null && topicId !== cut!.topic.id)) continue;
-      const history = each.history.map(({ timeMs, offset }) => ({ timeMs, offset: Math.min(offset, end) }));
+      const end = endOf({ ...each, topicId });
+      if (end === undefined) continue;
+      const history = upTo(end, each.history);
       if (!offsets.has(group)) offsets.set(group, []);
       offsets.get(group)!.push({ ...each, offset: Math.min(each.offset, end), history });
     }
@@ -127,7 +132,12 @@ export class GroupReader {
     const { log, replay, historyFromMs } = this;
     const partitions = log?.ends.map((_, partition) => replay.resumePosition(partition)) ?? [];
     const resume = log !== null && canResume ? { topicId: log.topic.id, partitions } : null;
-    return { groups, historyFromMs, historyStepMs: replay.stepMs, resume };
+    const deleted = replay.deleted.flatMap(({ topicId, ...each }) => {
+      const end = endOf({ ...each, topicId });
+      return end === undefined ? [] : { ...each, history: upTo(end, each.history) };
+    });
+    const incomplete = replay.incompleteUntilMs === null ? {} : { incompleteUntilMs: replay.incompleteUntilMs };
+    return { groups, historyFromMs, historyStepMs: replay.stepMs, ...incomplete, deleted, resume };
   }
 
   /** The history of a share group is where it stood at the backup before. */

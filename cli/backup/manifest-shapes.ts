@@ -3,7 +3,20 @@ import type { EntityLimits } from '../../client/quotas.ts';
 import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
 import type { RuleContent } from '../../engine/security/rule-filter.ts';
 import type * as format from './manifest.ts';
-import { fields, flag, listOf, mapOf, matching, number, oneOf, orNull, ruled, text, whole } from './shapes.ts';
+import {
+  fields,
+  flag,
+  listOf,
+  mapOf,
+  matching,
+  number,
+  oneOf,
+  optional,
+  orNull,
+  ruled,
+  text,
+  whole,
+} from './shapes.ts';
 
 export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;
 
@@ -42,6 +55,7 @@ export const manifestShape = fields<format.Manifest>({
   topics: ruled(listOf(topic), (all) =>
     new Set(all.map(({ name }) => name)).size < all.length ? 'names a topic twice' : null,
   ),
+  internalTopicIds: optional(listOf(uuid)),
   groups: partName,
   access: partName,
   addedBytes: count,
@@ -57,6 +71,7 @@ const segment = fields<format.SegmentEntry>({
   leaderEpochs: listOf(fields<SegmentEpoch>({ epoch, startOffset: count })),
   hasAborts: flag,
   hasDelayMarks: flag,
+  hasGaps: optional(flag),
   checksums: orNull(fields({ log: crc, indexes: crc })),
 });
 
@@ -83,6 +98,11 @@ function gapIn({ startOffset, endOffset, segments }: format.PartitionEntry): str
 
 export const partitionsShape = fields<format.PartitionsPart>({ partitions: listOf(ruled(partitionEntry, gapIn)) });
 
+const transaction = optional(
+  fields<format.CommitTransaction>({ producerId, producerEpoch: epoch, timeMs: number, markerEpoch: epoch }),
+);
+const history = listOf(fields<format.Commit>({ timeMs: number, offset: count, transaction }));
+
 const groupOffset = fields<format.GroupOffset>({
   topic: topicName,
   partition,
@@ -91,7 +111,8 @@ const groupOffset = fields<format.GroupOffset>({
   metadata: text,
   timeMs: number,
   logOffset: whole(-1),
-  history: listOf(fields({ timeMs: number, offset: count })),
+  transaction,
+  history,
 });
 
 const group = fields<format.GroupEntry>({
@@ -105,6 +126,10 @@ export const groupsShape = fields<format.GroupsPart>({
   groups: listOf(group),
   historyFromMs: timeMs,
   historyStepMs: count,
+  incompleteUntilMs: optional(number),
+  deleted: optional(
+    listOf(fields<format.DeletedOffset>({ group: text, topic: topicName, partition, history, deletedAtMs: number })),
+  ),
   resume: orNull(fields({ topicId: uuid, partitions: listOf(fields<format.LogPosition>({ offset: count, epoch })) })),
 });
 

@@ -19,6 +19,8 @@ export interface Manifest {
   readonly highestProducerId: string;
   /** By name. Kafka's internal topics are not among them; `_schemas` is. */
   readonly topics: readonly TopicEntry[];
+  /** The ids of Kafka's internal topics, which tell a rebuilt cluster from the lost one. Older backups lack them. */
+  readonly internalTopicIds?: readonly string[];
   /** Names a GroupsPart. */
   readonly groups: PartName;
   /** Names an AccessPart. */
@@ -90,6 +92,8 @@ export interface SegmentEntry {
   readonly hasAborts: boolean;
   /** It has batches of delayed records, which consumers must not get as they are. */
   readonly hasDelayMarks: boolean;
+  /** Compaction had removed records from it. Absent if that is not known: in older backups and copies from the tier. */
+  readonly hasGaps?: boolean;
   /** CRC-32C. Null: the server copied the segment from tiered storage, and only its batches have checksums. */
   readonly checksums: { readonly log: number; readonly indexes: number } | null;
 }
@@ -100,6 +104,10 @@ export interface GroupsPart {
   readonly historyFromMs: number;
   /** `history` has the last commit of each span of this length; 0 if it has every commit. */
   readonly historyStepMs: number;
+  /** Commits from before this time may be missing, because they were compacted or too many. Absent if none are. */
+  readonly incompleteUntilMs?: number;
+  /** The offsets that were deleted since `historyFromMs`. Older backups lack this list, and every `transaction`. */
+  readonly deleted?: readonly DeletedOffset[];
   /** Where the next backup goes on reading `__consumer_offsets`. */
   readonly resume: { readonly topicId: string; readonly partitions: readonly LogPosition[] } | null;
 }
@@ -120,19 +128,43 @@ export interface GroupEntry {
   readonly offsets: readonly GroupOffset[];
 }
 
-export interface GroupOffset {
+export interface Commit {
+  /** When it took effect: the time of the commit, or of its transaction's marker. */
+  readonly timeMs: number;
+  readonly offset: number;
+  readonly transaction?: CommitTransaction;
+}
+
+/** What a restore needs to give a transactional commit the outcome of its transaction. */
+export interface CommitTransaction {
+  /** Decimal. */
+  readonly producerId: string;
+  /** Epoch and timestamp of the batch in `__consumer_offsets`. */
+  readonly producerEpoch: number;
+  readonly timeMs: number;
+  readonly markerEpoch: number;
+}
+
+export interface DeletedOffset {
+  readonly group: string;
+  readonly topic: string;
+  readonly partition: number;
+  /** Oldest first. */
+  readonly history: readonly Commit[];
+  readonly deletedAtMs: number;
+}
+
+export interface GroupOffset extends Commit {
   readonly topic: string;
   readonly partition: number;
   /** Never beyond the partition's `endOffset`. */
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** When it took effect: the time of the commit, or of its transaction's marker. */
-  readonly timeMs: number;
   /** Of its record in `__consumer_offsets`; -1 for a share group. */
   readonly logOffset: number;
   /** The offsets before this one, oldest first, from the one that the backup before had. See `offsetAt`. */
-  readonly history: readonly { readonly timeMs: number; readonly offset: number }[];
+  readonly history: readonly Commit[];
 }
 
 export interface AccessPart {

@@ -9,7 +9,7 @@ import { Reader } from '../../engine/protocol/reader.ts';
 import * as view from '../../engine/protocol/records/batch-view.ts';
 import { splitBatches } from '../../engine/protocol/records/split-batches.ts';
 import { CommandError } from '../kit/command-error.ts';
-import type { GroupOffset, LogPosition } from './manifest.ts';
+import type { Commit, CommitTransaction, DeletedOffset, GroupOffset, LogPosition } from './manifest.ts';
 
 /** Keys 0 and 1 are offsets, and have the same fields. */
 const lastOffsetKey = 1;
@@ -19,15 +19,29 @@ export interface KnownOffset extends GroupOffset {
   readonly group: string;
   /** Null: the record does not say. */
   readonly topicId: string | null;
-  readonly history: GroupOffset['history'][number][];
+  readonly history: Commit[];
 }
 
 interface Change {
   readonly key: string;
   readonly logOffset: number;
+  readonly timeMs: number;
+  readonly producerEpoch: number;
   /** Null for a tombstone. */
   readonly value: Omit<KnownOffset, 'history'> | null;
 }
+
+interface Marker {
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+  readonly timeMs: number;
+}
+
+const commitOf = ({ timeMs, offset, transaction }: Commit): Commit => ({
+  timeMs,
+  offset,
+  ...(transaction && { transaction }),
+});
 
 const keyOf = (group: string, topic: string, partition: number): string => `${partition} ${topic} ${group}`;
 
@@ -35,6 +49,11 @@ const keyOf = (group: string, topic: string, partition: number): string => `${pa
 export class OffsetReplay {
   /** The history has the last commit of each span of this length. */
   stepMs = 0;
+  /** Commits from before this time may be missing from the history; null if none are. */
+  incompleteUntilMs: number | null = null;
+  /** In the order of their deletion. */
+  readonly deleted: (DeletedOffset & Pick<KnownOffset, 'topicId'>)[] = [];
+  private deletedCount = 0;
   private readonly known = new Map<string, KnownOffset>();
   /** Open transactions, by partition and producer id. */
   private readonly open = new Map<number, Map<bigint, { readonly from: LogPosition; readonly changes: Change[] }>>();
@@ -74,11 +93,16 @@ export class OffsetReplay {
       const from = this.position(partition);
       const nextOffset = view.batchNextOffset(batch, 0);
       const producerId = view.batchProducerId(batch, 0);
-      hasGaps ||= view.batchRecordCount(batch, 0) < nextOffset - from.offset;
+      const timeMs = view.batchMaxTimestamp(batch, 0);
+      if (view.batchRecordCount(batch, 0) < nextOffset - from.offset) {
+        hasGaps = true;
+        this.missesCommitsUntil(timeMs);
+      }
       if (view.batchIsControl(batch, 0)) {
         const isCommit = readEndTransactionMarker(batch, 0)?.isAbort === false;
         const changes = isCommit ? (open.get(producerId)?.changes ?? []) : [];
-        for (const each of changes) this.apply(each, view.batchMaxTimestamp(batch, 0));
+        const marker = { producerId, producerEpoch: view.batchProducerEpoch(batch, 0), timeMs };
+        for (const each of changes) this.apply(each, marker);
         open.delete(producerId);
       } else if (view.batchIsTransactional(batch, 0)) {
         if (!open.has(producerId)) open.set(producerId, { from, changes: [] });
@@ -89,24 +113,42 @@ export class OffsetReplay {
     return hasGaps;
   }
 
-  private apply({ key, logOffset, value }: Change, markerTimeMs: number | null): void {
+  private apply(change: Change, marker: Marker | null): void {
+    const { key, logOffset, value } = change;
     const before = this.known.get(key);
     if (before !== undefined && before.logOffset >= logOffset) return;
     if (value === null) {
-      this.historyCount -= before?.history.length ?? 0;
-      this.known.delete(key);
+      if (before !== undefined) this.remove(key, before, change.timeMs);
       return;
     }
     const history = before?.history ?? [];
     const isSame = before?.offset === value.offset;
-    const timeMs = isSame ? before.timeMs : (markerTimeMs ?? value.timeMs);
-    if (before !== undefined && !isSame && (history.length === 0 || !this.isOneSpan(before.timeMs, timeMs))) {
-      history.push({ timeMs: before.timeMs, offset: before.offset });
+    const commit =
+      isSame || marker === null ? commitOf(isSame ? before : value) : commitBy(marker, change, value.offset);
+    if (before !== undefined && !isSame && (history.length === 0 || !this.isOneSpan(before.timeMs, commit.timeMs))) {
+      history.push(commitOf(before));
       this.historyCount++;
     }
-    this.known.set(key, { ...value, timeMs, history });
+    this.known.set(key, { ...value, ...commit, history });
     // The first entry of each history always stays.
     while (this.historyCount > this.mostHistory + this.known.size) this.thin();
+  }
+
+  /** A restore to an earlier time needs the commits of a group that has been deleted since. */
+  private remove(key: string, known: KnownOffset, deletedAtMs: number): void {
+    const { group, topic, topicId, partition } = known;
+    this.historyCount -= known.history.length;
+    this.known.delete(key);
+    const history = [...known.history, commitOf(known)];
+    if (this.deletedCount + history.length > this.mostHistory) this.missesCommitsUntil(deletedAtMs);
+    else {
+      this.deletedCount += history.length;
+      this.deleted.push({ group, topic, topicId, partition, history, deletedAtMs });
+    }
+  }
+
+  private missesCommitsUntil(timeMs: number): void {
+    this.incompleteUntilMs = Math.max(this.incompleteUntilMs ?? timeMs, timeMs);
   }
 
   private isOneSpan(aMs: number, bMs: number): boolean {
@@ -127,7 +169,14 @@ export class OffsetReplay {
   }
 }
 
+function commitBy(marker: Marker, { producerEpoch, timeMs }: Change, offset: number): Commit {
+  const producerId = String(marker.producerId);
+  const transaction: CommitTransaction = { producerId, producerEpoch, timeMs, markerEpoch: marker.producerEpoch };
+  return { timeMs: marker.timeMs, offset, transaction };
+}
+
 function* changesIn(partition: number, batch: Uint8Array): Generator<Change> {
+  const producerEpoch = view.batchProducerEpoch(batch, 0);
   for (const record of readRecords({ topic: '__consumer_offsets', partition }, batch, 0, null).records) {
     try {
       const keyReader = new Reader(record.key ?? new Uint8Array(0));
@@ -137,7 +186,7 @@ function* changesIn(partition: number, batch: Uint8Array): Generator<Change> {
       const commit = record.value === null ? null : commitIn(record.value);
       const names = { group: place.group, topic: place.topic, partition: place.partition };
       const value = commit === null ? null : { ...names, ...commit, timeMs, logOffset };
-      yield { key: keyOf(place.group, place.topic, place.partition), logOffset, value };
+      yield { key: keyOf(place.group, place.topic, place.partition), logOffset, timeMs, producerEpoch, value };
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       throw new CommandError(

@@ -1,8 +1,9 @@
 import type { ObjectStore } from '../../engine/base/object-store.ts';
 import { StoreError } from '../../engine/base/object-store.ts';
-import { openAddress } from '../../engine/buckets/open-address.ts';
+import { openAddress, withOverrides } from '../../engine/buckets/open-address.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
+import { type Context, printable } from '../millrace/context.ts';
 import { BackupPlace } from './place.ts';
 
 export type Properties = ReadonlyMap<string, string>;
@@ -11,12 +12,15 @@ export type Properties = ReadonlyMap<string, string>;
 export async function withPlace<T>(
   address: string,
   configFile: string | undefined,
+  { streams }: Context,
   work: (place: BackupPlace, properties: Properties) => Promise<T>,
 ): Promise<T> {
   const properties: Properties = configFile === undefined ? new Map() : readPropertiesFile(configFile);
   let objects: ObjectStore;
   try {
-    objects = openAddress(address, properties);
+    const overrides = withOverrides(address, properties);
+    for (const note of overrides.notes) streams.stderr.write(`Note: ${printable(note)}.\n`);
+    objects = openAddress(address, overrides.properties);
   } catch (error) {
     throw new CommandError((error as Error).message);
   }

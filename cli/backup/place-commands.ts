@@ -43,7 +43,7 @@ async function checkedId(place: BackupPlace, id: string): Promise<string> {
 }
 
 export function list(id: string | undefined, flags: PlaceFlags, context: Context): Promise<void> {
-  return withPlace(flags.from, flags.config, async (place) => {
+  return withPlace(flags.from, flags.config, context, async (place) => {
     if (id !== undefined) return listTopics(place, await checkedId(place, id), flags, context);
     const unlessDamaged = (error: unknown): null => {
       if (!(error instanceof DamagedBackup)) throw error;
@@ -82,7 +82,7 @@ async function listTopics(place: BackupPlace, id: string, flags: PlaceFlags, con
 
 export function verify(id: string | undefined, flags: PlaceFlags, context: Context): Promise<void> {
   if (id !== undefined && flags.all) throw new CommandError('name either a backup or --all');
-  return withPlace(flags.from, flags.config, async (place) => {
+  return withPlace(flags.from, flags.config, context, async (place) => {
     if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
     const waiting = { onWait: (text: string) => note(context, text) };
     await using _lock = await Lock.take(place.objects, 'use', undefined, waiting).catch((error: unknown) => {
@@ -118,7 +118,7 @@ async function refuseUnused({ objects }: BackupPlace): Promise<void> {
 export function prune(flags: PlaceFlags, context: Context): Promise<void> {
   const { keepLast, keepDaily, keepWithin: keepWithinMs, remove = [], unpin = [] } = flags;
   const isDryRun = flags.dryRun === true;
-  return withPlace(flags.from, flags.config, async (place) => {
+  return withPlace(flags.from, flags.config, context, async (place) => {
     await refuseUnused(place);
     using signals = new CommandSignals();
     const options = { keepLast, keepDaily, keepWithinMs, remove, unpin, isDryRun, signal: signals.signal };

@@ -2,12 +2,12 @@
  * Removes backups, and then every part and segment that no remaining backup names. Manifests go first, so a prune that
  * is interrupted leaves no backup with holes.
  */
-import { listAll } from '../../engine/base/object-store.ts';
+import { listAll, StoreError } from '../../engine/base/object-store.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { DamagedBackup } from './documents.ts';
+import { type BackupSummary, summariesOf } from './generations.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import type { Manifest } from './manifest.ts';
 import { type BackupPlace, folders } from './place.ts';
 
 const dayMs = 86_400_000;
@@ -38,13 +38,11 @@ export interface Pruned {
   readonly sizeBytes: number;
 }
 
-type Summary = Pick<Manifest, 'id' | 'clusterId' | 'selection' | 'takenAtMs'>;
-
-/** Rules count for each cluster and each selection of topics apart, and the newest backup of each always stays. */
-export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: readonly Summary[], nowMs: number) {
+/** Rules count for each generation of backups apart, and the newest backup of each always stays. */
+export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: readonly BackupSummary[], nowMs: number) {
   const keepsAll = keepLast === undefined && keepWithinMs === undefined && keepDaily === undefined;
   const kept = new Set<string>();
-  for (const series of Map.groupBy(all, ({ clusterId, selection }) => `${clusterId} ${selection}`).values()) {
+  for (const series of Map.groupBy(all, ({ generation }) => generation).values()) {
     const days = new Set<number>();
     for (const [index, { id, takenAtMs }] of series.sort((a, b) => b.takenAtMs - a.takenAtMs).entries()) {
       const isDaily = days.size < days.add(Math.floor(takenAtMs / dayMs)).size && days.size <= (keepDaily ?? 0);
@@ -82,15 +80,25 @@ export async function prune(place: BackupPlace, options: PruneOptions): Promise<
     if (!used.has(segment.topicId + segment.segmentId)) unused.push({ key, sizeBytes });
   }
   await remove(unused.map(({ key }) => key));
-  // Locks are being written by commands that wait for this one.
-  for (const folder of lock === null ? [] : [folders.backups, folders.parts, folders.segments, folders.pins]) {
-    for await (const upload of objects.unfinishedUploads(folder)) {
-      lock?.check();
-      await objects.abortUpload(upload);
-    }
-  }
+  if (lock !== null) await abortUploads(place, lock, options);
   const sizeBytes = unused.reduce((sum, each) => sum + each.sizeBytes, 0);
   return { ...plan, keptCount: kept.length, objectCount: unused.length, sizeBytes };
+}
+
+async function abortUploads({ objects }: BackupPlace, lock: Lock, { note }: PruneOptions): Promise<void> {
+  try {
+    // Locks are being written by commands that wait for this one.
+    for (const folder of [folders.backups, folders.parts, folders.segments, folders.pins]) {
+      for await (const upload of objects.unfinishedUploads(folder)) {
+        lock.check();
+        await objects.abortUpload(upload);
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError && error.reason === 'forbidden')) throw error;
+    const advice = 'On S3 this needs s3:ListBucketMultipartUploads and s3:AbortMultipartUpload';
+    note(`Warning: the unfinished uploads of interrupted backups were not removed (${error.message}). ${advice}.`);
+  }
 }
 
 async function planPrune(place: BackupPlace, options: PruneOptions) {
@@ -108,15 +116,8 @@ async function planPrune(place: BackupPlace, options: PruneOptions) {
     }
     pins.add(backupId);
   }
-  const all: Summary[] = [];
-  await inParallel(
-    ids.filter((id) => !options.remove.includes(id)),
-    requestsAtOnce,
-    async (id) => {
-      const { clusterId, selection, takenAtMs } = await place.manifest(id);
-      all.push({ id, clusterId, selection, takenAtMs });
-    },
-  );
+  const left = ids.filter((id) => !options.remove.includes(id));
+  const all = await summariesOf(left, (id) => place.manifest(id));
   const byRules = keptBy(options, all, Date.now());
   const [kept, removed] = [true, false].map((stays) => ids.filter((id) => (byRules.has(id) || pins.has(id)) === stays));
   return {

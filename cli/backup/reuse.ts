@@ -9,6 +9,8 @@ const mostSmallSegments = 32;
 export interface Earlier {
   readonly entry: PartitionEntry;
   readonly takenAtMs: number;
+  /** It is of an earlier round of the same backup. */
+  readonly isOwn: boolean;
 }
 
 export interface Present {

@@ -42,6 +42,7 @@ export class SegmentBuilder {
   private maxTimestampMs = -1;
   private offsetOfMaxTimestamp = -1;
   private hasDelayMarks = false;
+  private recordCount = 0;
 
   /** `producers` are those before the segment; the builder brings them up to date. */
   constructor(startOffset: number, producers: ProducerState) {
@@ -74,6 +75,7 @@ export class SegmentBuilder {
     if (aborted !== null) this.aborts.append(aborted);
     this.producers.highWatermarkMoved(lastOffset + 1);
     this.hasDelayMarks ||= hasDelayMark(bytes, at);
+    this.recordCount += view.batchRecordCount(header.bytes, header.at);
     this.sizeBytes += sizeBytes;
     const run = this.runs.at(-1);
     if (run?.bytes === bytes && run.end === at) run.end += sizeBytes;
@@ -97,8 +99,9 @@ export class SegmentBuilder {
     const log = pieces.reduce((sum, piece) => checksum.crc32c(piece, sum), 0);
     const checksums = { log, indexes: indexesChecksum(indexes) };
     const place = { segmentId, startOffset, endOffset, sizeBytes };
+    const hasGaps = this.recordCount <= endOffset - startOffset;
     return {
-      entry: { ...place, maxTimestampMs, leaderEpochs, hasAborts, hasDelayMarks, checksums },
+      entry: { ...place, maxTimestampMs, leaderEpochs, hasAborts, hasDelayMarks, hasGaps, checksums },
       content: { ...indexes, log: streamOf(pieces) },
     };
   }

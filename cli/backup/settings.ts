@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { configSource, resourceType } from '../../client/describe-configs.ts';
 import { refuseError } from '../../client/errors.ts';
+import { isTrue } from '../../engine/metadata/config/types.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 
@@ -14,6 +15,10 @@ export interface SavedSettings {
   readonly own: Readonly<Record<string, string>>;
   readonly isCompacted: boolean;
   readonly deleteRetentionMs: number;
+  /** Both are negative if they set no limit. */
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  readonly isTiered: boolean;
 }
 
 /** Topics that are gone are left out. Throws KafkaError. */
@@ -27,6 +32,7 @@ export async function readSettings(client: Client, owner: 'topic' | 'group', nam
       if (each.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
       refuseError(each.errorCode, `configuration of ${owner} ${each.resourceName}`, each.errorMessage);
       const setting = (key: string): string => each.configs.find(({ name }) => name === key)?.value ?? '';
+      const limit = (key: string): number => (setting('cleanup.policy').includes('delete') ? Number(setting(key)) : -1);
       const own = each.configs.flatMap(({ name, value, configSource: source }) =>
         source === configSource[owner] && value !== null && !ofMoves.test(name) ? [[name, value] as const] : [],
       );
@@ -34,6 +40,9 @@ export async function readSettings(client: Client, owner: 'topic' | 'group', nam
         own: Object.fromEntries(own),
         isCompacted: setting('cleanup.policy').includes('compact'),
         deleteRetentionMs: Number(setting('delete.retention.ms')),
+        retentionMs: limit('retention.ms'),
+        retentionBytes: limit('retention.bytes'),
+        isTiered: isTrue(setting('remote.storage.enable')),
       });
     }
   }

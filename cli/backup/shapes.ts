@@ -37,6 +37,11 @@ export function orNull<T>(shape: Shape<T>): Shape<T | null> {
   return (value) => (value === null ? null : shape(value));
 }
 
+/** For a field that older backups lack. */
+export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+  return (value) => (value === undefined ? undefined : shape(value));
+}
+
 const anyList = where<readonly unknown[]>('a list', Array.isArray);
 const anyObject = where<Readonly<Record<string, unknown>>>(
   'an object',
@@ -58,7 +63,10 @@ export function fields<T>(shapes: { readonly [Key in keyof T]-?: Shape<T[Key]> }
   return (value) => {
     const found = anyObject(value);
     const checked: Record<string, unknown> = {};
-    for (const [key, shape] of entries) checked[key] = within(key, shape, found[key]);
+    for (const [key, shape] of entries) {
+      const field = within(key, shape, found[key]);
+      if (field !== undefined) checked[key] = field;
+    }
     return checked as T;
   };
 }

@@ -21,7 +21,7 @@ function parseSegmentSize(text: string): number {
   throw new InvalidArgumentError(`"${text}" is more than 1GiB.`);
 }
 
-function parseTopics(text: string, earlier: readonly string[] = []): string[] {
+export function parseTopics(text: string, earlier: readonly string[] = []): string[] {
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !/^[\w.-]{0,249}(\*[\w.-]{0,249}){0,2}$/.test(name) || name === '');
   if (wrong === undefined) return [...new Set([...earlier, ...names])];

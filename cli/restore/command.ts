@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
 import { isReadOnlyError } from '../../engine/base/object-store.ts';
+import { DamagedBackup } from '../backup/documents.ts';
 import { Lock } from '../backup/locks.ts';
 import { withPlace } from '../backup/open-place.ts';
 import type { BackupPlace } from '../backup/place.ts';
@@ -19,7 +20,11 @@ interface Flags extends CommonOptions {
   readonly from: string;
   readonly config?: string;
   readonly cluster?: string;
+  readonly backup?: string;
   readonly at?: string;
+  readonly replicationFactor?: number;
+  readonly acceptDifferences?: true;
+  readonly verify?: true;
   readonly topics?: readonly string[];
   readonly as?: string;
   readonly dryRun?: true;
@@ -36,7 +41,7 @@ const atOnceLanes = 16;
 
 export async function restore(command: Command, context: Context): Promise<void> {
   const flags = command.optsWithGlobals<Flags>();
-  if (flags.as !== undefined && flags.topics?.length !== 1)
+  if (flags.as !== undefined && (flags.topics?.length !== 1 || flags.topics[0]!.includes('*')))
     throw new CommandError('--as needs --topics with one topic');
   const report = new RestoreReport(context, flags.format);
   const at = flags.at === undefined ? null : readTime(flags.at);
@@ -45,17 +50,20 @@ export async function restore(command: Command, context: Context): Promise<void>
     topics: flags.topics ?? null,
     as: flags.as ?? null,
     clusterId: flags.cluster ?? null,
+    backupId: flags.backup ?? null,
+    replicationFactor: flags.replicationFactor,
+    verify: flags.verify === true,
     atMs: at?.timeMs ?? null,
     copy: flags.copy === true,
     skipExisting: flags.skipExisting === true,
     skipActiveGroups: flags.skipActiveGroups === true,
     keepRetention: flags.keepRetention === true,
   };
-  await withPlace(flags.from, flags.config, async (place) => {
+  await withPlace(flags.from, flags.config, context, async (place) => {
     // A lock would create a directory whose name was mistyped.
     const ids = await place.backupIds();
     if (ids.length === 0) throw new CommandError(`${place.objects.address} has no backup`);
-    const warning = options.clusterId === null ? await mixedClusters(place, ids) : null;
+    const warning = options.clusterId === null && options.backupId === null ? await mixedClusters(place, ids) : null;
     if (warning !== null) report.say(warning);
     await using _lock = flags.dryRun === true ? null : await lockOf(place, report);
     await context.withClient(command, async (client) => {
@@ -63,6 +71,9 @@ export async function restore(command: Command, context: Context): Promise<void>
       report.plan(plan);
       if (plan.obstacle !== null) throw new CommandError(plan.obstacle);
       if (flags.dryRun === true) return report.end(plan, null);
+      if (flags.acceptDifferences !== true && plan.differences.some(({ needsFlag }) => needsFlag)) {
+        throw new CommandError('Nothing was restored. To go on with the differences above, add --accept-differences');
+      }
       const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
       const mostLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
       const withLanes = (lanes: readonly Client[]): Promise<void> =>
@@ -104,6 +115,9 @@ async function run(
   } catch (error) {
     shown.end();
     if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to go on.');
+    if (error instanceof DamagedBackup) {
+      report.say('If the damage stays, add --verify --accept-differences to restore the intact segments.');
+    }
     throw error;
   }
 }

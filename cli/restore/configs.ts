@@ -16,14 +16,14 @@ export interface Fitted {
 
 const isOfTier = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
 
-export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean): Fitted {
+/** `wantedFactor`: what `--replication-factor` says. */
+export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean, wantedFactor?: number): Fitted {
   const configs = new Map(Object.entries(entry.configs));
   const notes: string[] = [];
-  const replicationFactor = Math.min(entry.replicationFactor, brokerCount);
+  const replicationFactor = wantedFactor ?? Math.min(entry.replicationFactor, brokerCount);
   if (replicationFactor < entry.replicationFactor) {
-    notes.push(
-      `the replication factor is ${replicationFactor}, not ${entry.replicationFactor}: there are no more brokers`,
-    );
+    const reason = wantedFactor === undefined ? ': there are no more brokers' : '';
+    notes.push(`the replication factor is ${replicationFactor}, not ${entry.replicationFactor}${reason}`);
     if (Number(configs.get('min.insync.replicas')) > replicationFactor) {
       configs.set('min.insync.replicas', String(replicationFactor));
       notes.push(`min.insync.replicas is lowered to ${replicationFactor}`);
@@ -41,6 +41,12 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean)
     for (const key of ['local.retention.ms', 'local.retention.bytes']) configs.delete(key);
   }
   return { replicationFactor, configs, notes };
+}
+
+/** The subjects that a topic of this name needs before it takes records. */
+export function checkedSubjects(name: string, configs: ReadonlyMap<string, string>): string[] {
+  const parts = ['key', 'value'].filter((part) => isTrue(configs.get(`confluent.${part}.schema.validation`)));
+  return parts.map((part) => `${name}-${part}`);
 }
 
 /** What is set while the records arrive: nothing is deleted or compacted. */

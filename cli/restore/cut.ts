@@ -1,5 +1,7 @@
 /** Where the partitions end at a point in time, and how the transactions end that are open there. Pure. */
 
+import type { Evidence, Outcomes, Pending, Stamp } from './transactions.ts';
+
 /** What the cut needs to know of a batch. */
 export interface BatchFacts {
   readonly nextOffset: number;
@@ -27,15 +29,13 @@ export interface PartitionCut {
 /** A transactional producer at some offset. */
 export interface ProducerFacts {
   /** Its last batch, while a transaction is open. */
-  open: Pick<BatchFacts, 'producerEpoch' | 'timeMs'> | null;
+  open: Stamp | null;
   /** Its last marker. `timeMs` is -1 if only the epoch is known. */
-  ended: Pick<BatchFacts, 'producerEpoch' | 'timeMs'> | null;
+  ended: Stamp | null;
 }
 
-/** The first transaction of a producer whose marker lies after the cut. */
-interface Pending {
+interface PendingHere extends Pending {
   readonly marker: BatchFacts;
-  readonly lastData: Pick<BatchFacts, 'producerEpoch' | 'timeMs'>;
   /** The cut must move here to have all its records. */
   readonly endOffset: number;
 }
@@ -47,12 +47,13 @@ const isMarker = ({ kind }: BatchFacts): boolean => kind === 'commit' || kind ==
 
 /** Takes the batches of a partition in order, from a place that is known to lie before the time. */
 export class Cutter {
+  /** A batch with a later timestamp has been seen. */
+  isPast = false;
   /** As of `endOffset`. */
-  readonly producers: Map<bigint, ProducerFacts>;
+  private readonly producers: Map<bigint, ProducerFacts>;
   private endOffset: number;
   private readonly atMs: number;
   private readonly hasTransactions: boolean;
-  private isPast = false;
   /** The batches of transactions after `endOffset`. */
   private tail: BatchFacts[] = [];
   /** Producers with an open transaction at the last batch. */
@@ -87,9 +88,19 @@ export class Cutter {
     return this.awaited === null ? this.hasTransactions || this.open.size > 0 : this.awaited.size > 0;
   }
 
+  /** What this partition knows of its transactional producers. */
+  evidence(): Evidence[] {
+    const pending = this.pending();
+    return [...new Set([...this.producers.keys(), ...pending.keys()])].map((producerId) => ({
+      producerId,
+      ended: this.producers.get(producerId)?.ended ?? null,
+      pending: pending.get(producerId) ?? null,
+    }));
+  }
+
   /** By producer. */
-  pending(): Map<bigint, Pending> {
-    const found = new Map<bigint, Pending>();
+  private pending(): Map<bigint, PendingHere> {
+    const found = new Map<bigint, PendingHere>();
     const lastBatches = new Map<bigint, BatchFacts>();
     for (const batch of this.tail) {
       const { producerId } = batch;
@@ -97,14 +108,16 @@ export class Cutter {
       else if (!found.has(producerId)) {
         const late = lastBatches.get(producerId);
         const lastData = late ?? this.producers.get(producerId)?.open;
-        if (lastData) found.set(producerId, { marker: batch, lastData, endOffset: late?.nextOffset ?? 0 });
+        const isCommit = batch.kind === 'commit';
+        if (lastData) found.set(producerId, { marker: batch, isCommit, lastData, endOffset: late?.nextOffset ?? 0 });
       }
     }
     return found;
   }
 
-  /** `committed`: the pending transactions that another partition has committed in time. */
-  finish(committed: ReadonlyMap<bigint, Pending>): PartitionCut {
+  /** Adds the markers that the transactions of this partition lack. */
+  finish(outcomes: Outcomes): PartitionCut {
+    const committed = new Map([...this.pending()].filter(([id, each]) => outcomes.wasCommitted(id, each)));
     for (const { endOffset } of committed.values()) this.moveTo(endOffset);
     const closings: Closing[] = [];
     for (const [producerId, { open }] of this.producers) {
@@ -127,54 +140,4 @@ export class Cutter {
       this.producers.set(batch.producerId, isMarker(batch) ? { open: null, ended: batch } : { open: batch, ended });
     }
   }
-}
-
-/** The last marker of a producer that is in time, in any partition. */
-interface LastEnd {
-  producerEpoch: number;
-  timeMs: number;
-  /** The other markers of its transaction come before this time. */
-  limitMs: number;
-}
-
-/** The markers of one transaction are not taken to lie further apart. */
-const markerSpreadMs = 30_000;
-
-/**
- * The markers of a transaction are written one after the other, so the time may fall between them. It counts as
- * committed with the first one, and the other partitions get theirs.
- */
-export function cutAll(cutters: readonly Cutter[]): PartitionCut[] {
-  const pending = cutters.map((cutter) => cutter.pending());
-  const lastEnds = new Map<bigint, LastEnd>();
-  cutters.forEach(({ producers }, index) => {
-    for (const [id, { ended }] of producers) {
-      if (ended === null) continue;
-      const last = lastEnds.get(id) ?? { producerEpoch: -1, timeMs: -1, limitMs: 0 };
-      lastEnds.set(id, last);
-      last.producerEpoch = Math.max(last.producerEpoch, ended.producerEpoch);
-      const limitMs = limitAfter(ended.timeMs, pending[index]!.get(id));
-      if (ended.timeMs === last.timeMs) last.limitMs = Math.min(last.limitMs, limitMs);
-      else if (ended.timeMs > last.timeMs) Object.assign(last, { timeMs: ended.timeMs, limitMs });
-    }
-  });
-  return cutters.map((cutter, index) =>
-    cutter.finish(new Map([...pending[index]!].filter(([id, each]) => wasCommitted(each, lastEnds.get(id))))),
-  );
-}
-
-/** `next` follows the marker in its partition, so it is another transaction. */
-function limitAfter(markerMs: number, next: Pending | undefined): number {
-  if (next === undefined) return markerMs + markerSpreadMs;
-  // If its records seem older than the marker before them, timestamps tell nothing: the nearer marker counts.
-  const limitMs = next.lastData.timeMs <= markerMs ? (markerMs + next.marker.timeMs) / 2 : next.marker.timeMs;
-  return Math.min(limitMs, markerMs + markerSpreadMs);
-}
-
-function wasCommitted({ marker, lastData }: Pending, last: LastEnd | undefined): boolean {
-  if (marker.kind !== 'commit' || last === undefined || last.producerEpoch < marker.producerEpoch) return false;
-  // Since KIP-890 each transaction ends with an epoch of its own.
-  if (marker.producerEpoch > lastData.producerEpoch) return true;
-  // Before that, only the times tell one transaction of a producer from the next.
-  return lastData.timeMs <= last.timeMs && marker.timeMs < last.limitMs;
 }

@@ -7,7 +7,8 @@ import { configSource, describeConfigs, resourceType } from '../../client/descri
 import { refuseError } from '../../client/errors.ts';
 import { setShareGroupOffsets } from '../../client/share-groups.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
-import { type GroupEntry, type GroupOffset, offsetAt } from '../backup/manifest.ts';
+import type { GroupOffset } from '../backup/manifest.ts';
+import type { Position } from './commits.ts';
 import { patiently } from './leader.ts';
 
 export type PlannedOffset = Pick<GroupOffset, 'topic' | 'partition' | 'offset' | 'leaderEpoch' | 'metadata'>;
@@ -19,33 +20,18 @@ export interface PlannedGroup {
   readonly offsets: PlannedOffset[];
 }
 
-/** A restored topic, by its name in the backup. */
-export type RestoredEnds = ReadonlyMap<string, { readonly name: string; readonly ends: readonly number[] }>;
-
 /** Later versions name topics by their ids. */
 const lastCommitWithNames = 9;
 
-/** Adds where the groups of one backup were in the topics that come from it. Pure. */
-export function addOffsets(
-  planned: Map<string, PlannedGroup>,
-  groups: readonly GroupEntry[],
-  topics: RestoredEnds,
-  atMs: number | null,
-): void {
-  for (const { name, type, offsets } of groups) {
-    for (const entry of offsets) {
-      const topic = topics.get(entry.topic);
-      const endOffset = topic?.ends[entry.partition];
-      const then = atMs === null ? entry.offset : offsetAt(entry, atMs);
-      if (topic === undefined || endOffset === undefined || then === null) continue;
-      const offset = Math.min(then, endOffset);
-      // The history has offsets alone.
-      const { leaderEpoch, metadata } = offset === entry.offset ? entry : { leaderEpoch: -1, metadata: '' };
-      const group = groupIn(planned, name);
-      group.isShare = type === 'share';
-      group.offsets.push({ topic: topic.name, partition: entry.partition, offset, leaderEpoch, metadata });
-    }
-  }
+/** Adds a group's position in the restored topic of this name, whose partition ends at `endOffset`. Pure. */
+export function addOffset(planned: Map<string, PlannedGroup>, position: Position, topic: string, endOffset: number) {
+  const { commit, partition } = position;
+  if (commit === null) return;
+  const { offset, leaderEpoch, metadata } =
+    commit.offset <= endOffset ? commit : { offset: endOffset, leaderEpoch: -1, metadata: '' };
+  const group = groupIn(planned, position.group);
+  group.isShare = position.isShare;
+  group.offsets.push({ topic, partition, offset, leaderEpoch, metadata });
 }
 
 export function groupIn(planned: Map<string, PlannedGroup>, name: string): PlannedGroup {

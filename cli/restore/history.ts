@@ -1,6 +1,7 @@
 /** The records of one partition in one or two backups. */
 import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
 import type { OpenTransaction, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
+import type { OffsetRange } from './differences.ts';
 
 export interface History {
   readonly startOffset: number;
@@ -33,10 +34,7 @@ export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
 export function joined(before: PartitionEntry, after: PartitionEntry, atMs: number): History {
   const later = historyOf(after, false);
   const lastOffset = before.endOffset - 1;
-  const isInBoth = lastOffset >= Math.max(before.startOffset, after.startOffset);
-  const hasDiverged = isInBoth && epochAt(before.segments, lastOffset) !== epochAt(after.segments, lastOffset);
-  // An unclean election has replaced records.
-  if (hasDiverged || after.endOffset < before.endOffset) return later;
+  if (hasDiverged(before, after)) return later;
   // The markers of these transactions may be among records that neither backup has.
   if (after.startOffset > before.endOffset && before.openTransactions.length > 0) {
     return (after.segments[0]?.maxTimestampMs ?? atMs + 1) <= atMs ? later : historyOf(before, true);
@@ -44,6 +42,24 @@ export function joined(before: PartitionEntry, after: PartitionEntry, atMs: numb
   const segments = [...before.segments, ...after.segments.filter(({ endOffset }) => endOffset > lastOffset)];
   const indexedOffset = (after.segments[0]?.startOffset ?? 0) > before.startOffset ? before.endOffset : after.endOffset;
   return { ...later, startOffset: before.startOffset, certainOffset: before.endOffset, indexedOffset, segments };
+}
+
+/** Whether an unclean election has replaced records of the earlier backup. */
+export function hasDiverged(before: PartitionEntry, after: PartitionEntry): boolean {
+  const lastOffset = before.endOffset - 1;
+  const isInBoth = lastOffset >= Math.max(before.startOffset, after.startOffset);
+  if (isInBoth && epochAt(before.segments, lastOffset) !== epochAt(after.segments, lastOffset)) return true;
+  return after.endOffset < before.endOffset;
+}
+
+/** The offsets that no segment has: they were deleted between two backups, or their segment is damaged. */
+export function holesOf({ segments, startOffset, endOffset }: History): OffsetRange[] {
+  return [...segments.map((each) => each.startOffset), endOffset]
+    .map((end, index) => ({
+      startOffset: Math.max(startOffset, (segments[index - 1]?.endOffset ?? -1) + 1),
+      endOffset: end,
+    }))
+    .filter((hole) => hole.startOffset < hole.endOffset);
 }
 
 /** Where each leader epoch of the segments begins. */

@@ -5,22 +5,29 @@ import { restoreEpochStep } from '../../engine/base/restore.ts';
 import { isTrue } from '../../engine/metadata/config/types.ts';
 import type { RestoredTopic } from '../../engine/protocol/restore-fields.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
-import type { Manifest, SegmentEntry } from '../backup/manifest.ts';
+import type { SegmentEntry } from '../backup/manifest.ts';
 import type { BackupPlace } from '../backup/place.ts';
+import { topicPattern } from '../backup/topic-patterns.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { noAccess, type PlannedAccess, planAccess } from './access.ts';
+import { backupWarnings, earlierStates, hasTransactions } from './backup-differences.ts';
+import { backupsOf } from './backups.ts';
 import { borrowable, whyNotAtOnce } from './borrow.ts';
-import { type Backups, type ChosenTopic, choose } from './choose.ts';
-import { backupIdsOf } from './clusters.ts';
-import { type Contents, fitted, threats } from './configs.ts';
-import { type Cutter, cutAll, type PartitionCut } from './cut.ts';
-import { activeGroups, addOffsets, groupIn, type PlannedGroup } from './groups.ts';
-import { epochsOf, historyOf, joined } from './history.ts';
+import { type ChosenTopic, choose } from './choose.ts';
+import { backupIdsOf, displacedBackup } from './clusters.ts';
+import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
+import type { PartitionCut } from './cut.ts';
+import { type Difference, differenceText } from './differences.ts';
+import { planGroups } from './group-plan.ts';
+import { activeGroups, type PlannedGroup } from './groups.ts';
+import { epochsOf } from './history.ts';
 import { grouped, some } from './notes.ts';
+import { firstProducerId } from './producer-ids.ts';
 import { markText, readMark } from './progress-mark.ts';
-import { BackedPartition } from './source.ts';
+import { type PartitionRecords, planRecords } from './records.ts';
+import type { BackedPartition } from './source.ts';
 import { effectiveConfigs, survey, type TargetCluster } from './target.ts';
-import { timeText } from './time.ts';
+import { topicDifferences } from './topic-differences.ts';
 
 export interface RestoreOptions {
   /** Null: the whole cluster. */
@@ -28,7 +35,11 @@ export interface RestoreOptions {
   readonly as: string | null;
   /** The cluster whose backups count; null for any. */
   readonly clusterId: string | null;
+  /** The only backup that counts; null for all. */
+  readonly backupId: string | null;
   readonly atMs: number | null;
+  readonly replicationFactor: number | undefined;
+  readonly verify: boolean;
   readonly copy: boolean;
   readonly skipExisting: boolean;
   readonly skipActiveGroups: boolean;
@@ -66,6 +77,8 @@ export interface RestorePlan {
   readonly access: PlannedAccess;
   /** What the user should know, in sentences. */
   readonly notes: readonly string[];
+  /** Those that need no flag are also among the notes. */
+  readonly differences: readonly Difference[];
   /** Why the restore cannot begin; null if it can. */
   readonly obstacle: string | null;
 }
@@ -74,22 +87,34 @@ export interface RestorePlan {
 export async function makePlan(client: Client, place: BackupPlace, options: RestoreOptions): Promise<RestorePlan> {
   const target = await survey(client);
   const ids = await idsToUse(place, target, options);
-  const choice = await choose(backupsOf(place, ids), options.topics, options.atMs);
+  const { atMs } = options;
+  const backups = backupsOf(place, ids);
+  const choice = await choose(backups, options.topics, atMs);
   const notes: string[] = [];
   if (choice.topics.length === 0 && ids.length > 1) notes.push('The backup has no topics; --at chooses an earlier one');
   const chosen = withoutExisting(choice.topics, target, options, notes);
-  const sources = await sourcesOf(place, chosen, options.atMs);
-  const cuts = await cutsOf([...sources.values()].flat(), options.atMs);
-  const facts = { target, options, notes, cuts, newestId: ids.at(-1)!, address: place.objects.address };
-  const topics = chosen.map((each) => planTopic(each, sources.get(each)!, facts));
+  const { address } = place.objects;
+  const mayBorrow = !options.copy && target.tierAddress !== null && address.startsWith(target.tierAddress);
+  const records = await planRecords(place, chosen, { ...options, mayBorrow, groups: backups.groups });
+  const facts = { target, options, notes, chosen, newestId: ids.at(-1)!, address, nowMs: Date.now() };
+  const topics = chosen.map((each) => planTopic(each, records.topics.get(each)!, facts));
   await inParallel(topics, requestsAtOnce, (topic) => guardRetention(client, topic, options, notes));
-  for (const { id, warnings, takenAtMs } of new Set(chosen.map(({ manifest }) => manifest))) {
-    for (const warning of warnings) notes.push(`Backup ${id}: ${warning}`);
-    if (options.atMs !== null && takenAtMs < options.atMs) {
-      notes.push(`Backup ${id} ends at ${timeText(takenAtMs)}, before --at; its topics come back as they were then`);
-    }
+  if (!records.isVerified && topics.some(({ isAtOnce }) => isAtOnce)) {
+    notes.push(
+      'The segments that stay in the backup are all there, but were not read; --verify compares their checksums',
+    );
   }
-  const all = await planGroups(place, topics, choice.whole, options.atMs);
+  const skipped = new Set([...new Set(choice.topics).difference(new Set(chosen))].map(({ entry }) => entry.name));
+  const differences = [
+    ...(await displacedBackup(place, ids, choice, options.topics)),
+    ...choice.differences.filter(({ topic }) => !skipped.has(topic!)),
+    ...(await earlierStates(records.topics, atMs)),
+    ...chosen.flatMap((each) => topicDifferences(each, records.topics.get(each)!, atMs)),
+  ];
+  backupWarnings(chosen, differences, notes);
+  const usesTransactions = () => hasTransactions(records.topics, chosen);
+  const ofGroups = { atMs, outcomes: records.outcomes, usesTransactions, differences, groups: backups.groups };
+  const all = await planGroups(topics, choice.whole, ofGroups);
   const active = new Set(await activeGroups(client, all));
   // Members of these groups read the topic under its old name.
   const maySkip = options.skipActiveGroups || options.as !== null;
@@ -104,7 +129,8 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
     topics,
     groups: all.filter(({ name }) => !active.has(name)),
     access,
-    notes: grouped(notes),
+    notes: grouped([...notes, ...differences.filter(({ needsFlag }) => !needsFlag).map(differenceText)]),
+    differences,
     obstacle,
   };
 }
@@ -112,28 +138,15 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
 async function idsToUse(place: BackupPlace, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
   const ids = await backupIdsOf(place, options.clusterId);
-  const names = options.as === null ? (options.topics ?? [...topics.keys()]) : [options.as];
-  const marks = names.flatMap((name) => readMark(topics.get(name) ?? '') ?? []);
+  if (options.backupId !== null) {
+    if (ids.includes(options.backupId)) return [options.backupId];
+    throw new CommandError(`There is no backup ${options.backupId}; \`millrace backup list\` shows what there is`);
+  }
+  const patterns = (options.as === null ? (options.topics ?? ['*']) : [options.as]).map(topicPattern);
+  const own = [...topics].filter(([name, text]) => text !== '' && patterns.some((pattern) => pattern.test(name)));
+  const marks = own.flatMap(([, text]) => readMark(text) ?? []);
   const begun = marks.find(({ backupId, atMs }) => atMs === options.atMs && ids.includes(backupId));
   return begun === undefined ? ids : ids.filter((id) => id <= begun.newestId);
-}
-
-function backupsOf(place: BackupPlace, ids: readonly string[]): Backups {
-  const manifests = new Map<string, Promise<Manifest>>();
-  return {
-    ids,
-    manifest(id) {
-      if (!manifests.has(id)) manifests.set(id, place.manifest(id));
-      return manifests.get(id)!;
-    },
-    async hadRecords({ entry }, timeMs) {
-      for (const each of await place.partitions(entry)) {
-        const source = new BackedPartition(place.segments, entry, each.partition, historyOf(each, false));
-        if (await source.beginsBy(timeMs)) return true;
-      }
-      return false;
-    },
-  };
 }
 
 function withoutExisting(
@@ -164,60 +177,33 @@ function withoutExisting(
   return topics.filter((topic) => !skipped.has(topic));
 }
 
-async function sourcesOf(place: BackupPlace, topics: readonly ChosenTopic[], atMs: number | null) {
-  const sources = new Map<ChosenTopic, BackedPartition[]>(topics.map((topic) => [topic, []]));
-  await inParallel(topics, requestsAtOnce, async (topic) => {
-    const earlier = topic.before === null ? [] : await place.partitions(topic.before.entry);
-    const isCertain = atMs === null || topic.manifest.takenAtMs <= atMs;
-    for (const entry of await place.partitions(topic.entry)) {
-      const before = earlier[entry.partition];
-      const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry, atMs!);
-      sources.get(topic)!.push(new BackedPartition(place.segments, topic.entry, entry.partition, history));
-    }
-  });
-  return sources;
-}
-
-async function cutsOf(
-  sources: readonly BackedPartition[],
-  atMs: number | null,
-): Promise<Map<BackedPartition, PartitionCut>> {
-  if (atMs === null) return new Map(sources.map((source) => [source, wholeOf(source)]));
-  const cutters = new Map<BackedPartition, Cutter>();
-  await inParallel(sources, requestsAtOnce, async (source) => void cutters.set(source, await source.cutter(atMs)));
-  const cuts = cutAll(sources.map((source) => cutters.get(source)!));
-  return new Map(sources.map((source, index) => [source, cuts[index]!]));
-}
-
-function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): PartitionCut {
-  const closings = openTransactions.map(({ producerId, producerEpoch }) => {
-    return { producerId: BigInt(producerId), producerEpoch, isCommit: false };
-  });
-  return { endOffset, closings };
-}
-
 interface Facts {
   readonly target: TargetCluster;
   readonly options: RestoreOptions;
   readonly notes: string[];
-  readonly cuts: ReadonlyMap<BackedPartition, PartitionCut>;
+  readonly chosen: readonly ChosenTopic[];
+  readonly nowMs: number;
   readonly newestId: string;
   /** Of the backups. */
   readonly address: string;
 }
 
-function planTopic(chosen: ChosenTopic, sources: readonly BackedPartition[], facts: Facts): PlannedTopic {
-  const { target, options, cuts } = facts;
+function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], facts: Facts): PlannedTopic {
+  const { target, options } = facts;
   const { entry, manifest } = chosen;
+  const sources = planned.map(({ records }) => records);
   const name = options.as ?? entry.name;
-  const { replicationFactor, configs, notes } = fitted(entry, target.brokerCount, target.tierAddress !== null);
+  // The later backup may have the very mistake that the restore is to undo.
+  const then = (chosen.before ?? chosen).entry;
+  const hasTier = target.tierAddress !== null;
+  const { replicationFactor, configs, notes } = fitted(then, target.brokerCount, hasTier, options.replicationFactor);
+  notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
   const hindrance = mayBorrow ? whyNotAtOnce(configs, sources, facts.address, target.tierAddress) : null;
   if (hindrance !== null && begun !== null) throw new CommandError(`The restore of ${name} cannot go on: ${hindrance}`);
   if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);
-  const partitions = sources.map((records) => {
-    const cut = cuts.get(records)!;
+  const partitions = planned.map(({ records, cut }) => {
     return {
       records,
       cut,
@@ -239,7 +225,7 @@ function planTopic(chosen: ChosenTopic, sources: readonly BackedPartition[], fac
   const inherited = {
     topicId: newIdReason === null ? entry.id : zeroUuid,
     leaderEpoch: highestEpoch + restoreEpochStep,
-    nextProducerId: BigInt(manifest.highestProducerId) + 1n,
+    nextProducerId: firstProducerId(BigInt(manifest.highestProducerId), facts.nowMs),
   };
   const { atMs } = options;
   const source = markText(
@@ -258,6 +244,27 @@ function planTopic(chosen: ChosenTopic, sources: readonly BackedPartition[], fac
     inherited,
     partitions,
   };
+}
+
+/** Where the topic is as it was, and yet does not fit its new name or cluster. */
+function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map<string, string>, facts: Facts) {
+  const { target, options } = facts;
+  const notes: string[] = [];
+  const usual = target.defaultReplicationFactor;
+  if (options.replicationFactor === undefined && replicationFactor < usual) {
+    const factors = `it keeps its replication factor of ${replicationFactor}, and this cluster's default is ${usual}`;
+    notes.push(`${factors}; --replication-factor sets another one`);
+  }
+  const name = options.as ?? topic.entry.name;
+  const subjects = checkedSubjects(name, configs);
+  const getsSchemas = () => facts.chosen.some(({ entry }) => entry.name === '_schemas');
+  const isElsewhere = topic.manifest.clusterId !== target.clusterId || !target.topics.has('_schemas');
+  if (subjects.length > 0 && (name !== topic.entry.name || (isElsewhere && !getsSchemas()))) {
+    notes.push(
+      `it takes new records only with a schema of ${subjects.join(' and ')}, which this restore does not register`,
+    );
+  }
+  return notes;
 }
 
 function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<string, string>, target: TargetCluster) {
@@ -295,23 +302,4 @@ async function guardRetention(client: Client, topic: PlannedTopic, options: Rest
       notes.push(`Topic ${topic.name}: ${text}, so that key is raised to ${value}. \`${back}\` sets it back`);
     }
   }
-}
-
-async function planGroups(
-  place: BackupPlace,
-  topics: readonly PlannedTopic[],
-  whole: Manifest | null,
-  atMs: number | null,
-) {
-  const planned = new Map<string, PlannedGroup>();
-  for (const [manifest, own] of Map.groupBy(topics, ({ chosen }) => chosen.manifest)) {
-    const ends = own.map(({ name, chosen, partitions }) => {
-      return [chosen.entry.name, { name, ends: partitions.map(({ cut }) => cut.endOffset) }] as const;
-    });
-    addOffsets(planned, (await place.groups(manifest)).groups, new Map(ends), atMs);
-  }
-  for (const { name, configs } of whole === null ? [] : (await place.groups(whole)).groups) {
-    if (Object.keys(configs).length > 0) groupIn(planned, name).configs = configs;
-  }
-  return [...planned.values()];
 }

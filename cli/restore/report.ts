@@ -3,7 +3,10 @@ import { bytesText } from '../backup/open-place.ts';
 import { countText } from '../kit/count-text.ts';
 import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
 import type { RestoreOutcome } from './carry-out.ts';
-import { contentsOf, type PlannedTopic, type RestorePlan } from './plan.ts';
+import { differenceText } from './differences.ts';
+import { holesOf } from './history.ts';
+import { grouped } from './notes.ts';
+import { contentsOf, type PlannedPartition, type PlannedTopic, type RestorePlan } from './plan.ts';
 import { timeText } from './time.ts';
 
 export class RestoreReport {
@@ -28,6 +31,8 @@ export class RestoreReport {
       this.context.print(rows, 'table');
     }
     for (const note of plan.notes) this.say(`Note: ${note}.`);
+    const flagged = plan.differences.filter(({ needsFlag }) => needsFlag);
+    for (const text of grouped(flagged.map(differenceText))) this.say(`Difference: ${text}.`);
   }
 
   /** `outcome` is null after a dry run. */
@@ -35,9 +40,13 @@ export class RestoreReport {
     if (this.isJson) {
       const topics = plan.topics.map((topic) => ({ ...topicRow(topic), id: outcome?.topicIds.get(topic) ?? null }));
       const { copiedBytes = 0, pins = [] } = outcome ?? {};
-      const all = { dryRun: outcome === null, topics, ...countsOf(plan), notes: plan.notes, copiedBytes, pins };
+      const { notes, differences } = plan;
+      const all = { dryRun: outcome === null, topics, ...countsOf(plan), notes, differences, copiedBytes, pins };
       this.context.say(JSON.stringify(all, null, 2));
     } else if (outcome === null) this.say('This was a dry run: nothing was changed.');
+    if (outcome === null && plan.differences.some(({ needsFlag }) => needsFlag)) {
+      this.say('The restore needs --accept-differences.');
+    }
     if (outcome === null) return;
     for (const [{ name, inherited, chosen }, id] of outcome.topicIds) {
       if (inherited.topicId !== chosen.entry.id || id === chosen.entry.id) continue;
@@ -59,11 +68,16 @@ function topicRow(topic: PlannedTopic) {
     state: timeText(topic.timeMs),
     partitions: topic.partitions.length,
     replicas: topic.replicationFactor,
-    offsets: topic.partitions.reduce((sum, { cut, records }) => sum + cut.endOffset - records.history.startOffset, 0),
+    offsets: topic.partitions.reduce((sum, partition) => sum + offsetCount(partition), 0),
     aborted: new Set(closings.filter(({ isCommit }) => !isCommit).map(({ producerId }) => producerId)).size,
     way: (topic.isAtOnce ? 'at once' : 'copy') + (topic.isBegun ? ', goes on' : ''),
     sizeBytes: contentsOf(topic).totalBytes,
   };
+}
+
+function offsetCount({ cut, records: { history } }: PlannedPartition): number {
+  const sizes = holesOf(history).map((hole) => Math.max(0, Math.min(hole.endOffset, cut.endOffset) - hole.startOffset));
+  return sizes.reduce((count, size) => count - size, cut.endOffset - history.startOffset);
 }
 
 function countsOf({ groups, access }: RestorePlan) {

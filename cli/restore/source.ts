@@ -12,12 +12,22 @@ import { DamagedBackup } from '../backup/documents.ts';
 import type { SegmentEntry, TopicEntry } from '../backup/manifest.ts';
 import { storedSegment } from '../backup/place.ts';
 import { type BatchFacts, Cutter, type ProducerFacts } from './cut.ts';
-import type { History } from './history.ts';
+import type { OffsetRange } from './differences.ts';
+import { epochAt, type History } from './history.ts';
+import { markerBatch } from './made-batches.ts';
 
 /** One request to a leader has about so much, or one larger batch. */
 const chunkBytes = 4 * 1024 * 1024;
 /** No request to a broker with the default socket.request.max.bytes could carry a larger batch. */
 const mostBatchBytes = 100 * 1024 * 1024;
+
+export interface Scan {
+  readonly cutter: Cutter;
+  /** The first offset from `certainOffset` on that compaction has removed; infinite if none was seen. */
+  readonly firstGapOffset: number;
+  /** The oldest timestamp among the last batches before the time that the earlier backup does not have. */
+  readonly oldestMs: number;
+}
 
 export class BackedPartition {
   readonly partition: number;
@@ -32,6 +42,10 @@ export class BackedPartition {
     this.history = history;
   }
 
+  withSegments(segments: readonly SegmentEntry[]): BackedPartition {
+    return new BackedPartition(this.store, this.topic, this.partition, { ...this.history, segments });
+  }
+
   stored(segment: SegmentEntry): StoredSegment {
     return storedSegment(this.topic, this.partition, segment);
   }
@@ -39,9 +53,16 @@ export class BackedPartition {
   /** Runs of whole batches, whose last offsets lie from `fromOffset` to before `toOffset`. Throws DamagedBackup. */
   async *batches(fromOffset: number, toOffset: number): AsyncGenerator<Uint8Array> {
     let nextOffset = fromOffset;
-    for (const segment of this.history.segments) {
-      if (segment.endOffset < nextOffset) continue;
-      if (Math.max(segment.startOffset, nextOffset) >= toOffset) return;
+    const { segments, endOffset } = this.history;
+    for (const [index, segment] of [...segments, null].entries()) {
+      if (segment !== null && segment.endOffset < nextOffset) continue;
+      const last = segments[index - 1];
+      const hole = { startOffset: (last?.endOffset ?? endOffset) + 1, endOffset: segment?.startOffset ?? endOffset };
+      if (hole.startOffset < Math.min(hole.endOffset, toOffset)) {
+        const markers = within(await this.abortsIn(hole, last!), nextOffset, toOffset);
+        if (markers.length > 0) yield markers;
+      }
+      if (segment === null || Math.max(segment.startOffset, nextOffset) >= toOffset) return;
       // The last run is held back until the segment's checksum is known, so a damaged segment never arrives whole.
       let held: Uint8Array | null = null;
       for await (const chunk of this.chunks(segment)) {
@@ -53,6 +74,18 @@ export class BackedPartition {
       if (held !== null) yield held;
       nextOffset = segment.endOffset + 1;
     }
+  }
+
+  /** The transactions that are open before a hole may have ended within it, and must not take a later marker for theirs. */
+  private async abortsIn({ startOffset, endOffset }: OffsetRange, last: SegmentEntry): Promise<Uint8Array> {
+    const epoch = epochAt(this.history.segments, last.endOffset);
+    const aborts = [...(await this.producersAfter(last))].flatMap(([producerId, { open }]) =>
+      open === null ? [] : { producerId, producerEpoch: open.producerEpoch, isCommit: false },
+    );
+    const fitting = aborts.slice(0, endOffset - startOffset);
+    return Buffer.concat(
+      fitting.map((each, index) => markerBatch(each, startOffset + index, epoch, last.maxTimestampMs)),
+    );
   }
 
   /** The `.snapshot` file at the end of a segment. */
@@ -69,23 +102,44 @@ export class BackedPartition {
     return view.batchMaxTimestamp(bytes, at) <= timeMs;
   }
 
-  /** Reads only the segments in which the time falls, and on to the markers of the transactions that are open then. */
-  async cutter(atMs: number): Promise<Cutter> {
+  /** Whether a transactional producer has written to the partition within a day of its end. */
+  async hasTransactions(): Promise<boolean> {
+    return (await this.producersAfter(this.history.segments.at(-1))).size > 0;
+  }
+
+  /**
+   * Reads from the segment before the one in which the time falls, or that has the first gap, to the markers of the transactions
+   * that are open then. `isCompacted` stands in where a segment does not say whether it has gaps.
+   */
+  async scan(atMs: number, isCompacted: boolean): Promise<Scan> {
     const { segments, certainOffset, startOffset, endOffset } = this.history;
-    const first = segments.findIndex((each) => each.endOffset >= certainOffset && each.maxTimestampMs > atMs);
-    const last = await this.producersAfter(segments.at(-1));
-    if (first < 0) return new Cutter(atMs, endOffset, last, false);
-    const before = segments[first - 1];
-    const fromOffset = Math.max(before === undefined ? 0 : before.endOffset + 1, startOffset);
-    const cutter = new Cutter(atMs, fromOffset, await this.producersAfter(before), last.size > 0);
+    const isUncertain = (segment: SegmentEntry | undefined) =>
+      segment !== undefined && segment.endOffset >= certainOffset;
+    let first = segments.findIndex(
+      (each) => isUncertain(each) && (each.maxTimestampMs > atMs || (each.hasGaps ?? isCompacted)),
+    );
+    if (first < 0) first = segments.length;
+    // A snapshot has neither the time of the marker before an open transaction nor the timestamps of the last batches.
+    if (isUncertain(segments[first - 1])) first--;
+    const producers = await this.producersAfter(segments[first - 1]);
+    const fromOffset = Math.max((segments[first - 1]?.endOffset ?? -1) + 1, startOffset);
+    const hasTransactions = first < segments.length && (await this.hasTransactions());
+    const cutter = new Cutter(atMs, fromOffset, producers, hasTransactions);
+    const gaps = new GapFinder(this.history, fromOffset);
     const header = new StoredHeader();
+    let oldestMs = Number.POSITIVE_INFINITY;
     for await (const run of this.batches(fromOffset, endOffset)) {
       for (const walk = walkStored(run); walk.next(); ) {
-        const { bytes, at } = header.open(run, walk.at, 0);
-        if (!cutter.take(factsOf(bytes, at))) return cutter;
+        const { bytes, at, isOld } = header.open(run, walk.at, 0);
+        gaps.take(bytes, at, isOld);
+        const facts = factsOf(bytes, at);
+        const goesOn = cutter.take(facts);
+        if (!cutter.isPast && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
+        if (!goesOn) return { cutter, firstGapOffset: gaps.firstOffset, oldestMs };
       }
     }
-    return cutter;
+    gaps.reach(endOffset);
+    return { cutter, firstGapOffset: gaps.firstOffset, oldestMs };
   }
 
   /** The transactional ones. */
@@ -137,6 +191,36 @@ export class BackedPartition {
 
   private nameOf({ startOffset }: SegmentEntry): string {
     return `The backup's segment of ${this.topic.name}-${this.partition} from offset ${startOffset}`;
+  }
+}
+
+/** Finds the first offset within the segments, and from `certainOffset` on, that has no record. */
+class GapFinder {
+  firstOffset = Number.POSITIVE_INFINITY;
+  private readonly history: History;
+  private nextOffset: number;
+
+  constructor(history: History, fromOffset: number) {
+    this.history = history;
+    this.nextOffset = Math.max(fromOffset, history.certainOffset);
+  }
+
+  /** The header of an old message set does not count its records. */
+  take(bytes: Uint8Array, at: number, isOld: boolean): void {
+    const [baseOffset, nextOffset] = [view.batchBaseOffset(bytes, at), view.batchNextOffset(bytes, at)];
+    if (nextOffset <= this.nextOffset) return;
+    if (!isOld) this.reach(baseOffset);
+    // The records of a batch were written together, so this gap counts only if the batch is restored.
+    const isThinned = !isOld && view.batchRecordCount(bytes, at) < nextOffset - baseOffset;
+    if (isThinned) this.firstOffset = Math.min(this.firstOffset, baseOffset + 1);
+    this.nextOffset = nextOffset;
+  }
+
+  reach(offset: number): void {
+    if (offset <= this.nextOffset || this.firstOffset < this.nextOffset) return;
+    const next = this.history.segments.find(({ endOffset }) => endOffset >= this.nextOffset);
+    const gapOffset = Math.max(this.nextOffset, next?.startOffset ?? offset);
+    if (gapOffset < offset) this.firstOffset = Math.min(this.firstOffset, gapOffset);
   }
 }
 

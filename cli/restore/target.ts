@@ -7,6 +7,7 @@ import { refuseError } from '../../client/errors.ts';
 import { readTierStatus } from '../../client/tier-status.ts';
 import { restoreKey } from '../../engine/base/restore.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import { restoredTopicField } from '../../engine/protocol/restore-fields.ts';
 import { inPieces } from './access.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
@@ -17,6 +18,8 @@ import { restoreMarks } from './unfinished.ts';
 export interface TargetCluster {
   readonly clusterId: string;
   readonly brokerCount: number;
+  /** What new topics get; 1 if the controller does not tell. */
+  readonly defaultReplicationFactor: number;
   /** The bucket or directory of its tiered storage; null if it has none. */
   readonly tierAddress: string | null;
   /** All topics but Kafka's internal ones, each with its `restoreKey`; that is empty for a topic in use. */
@@ -33,7 +36,21 @@ export async function survey(client: Client): Promise<TargetCluster> {
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
   const topics = await restoreMarks(client);
   const tier = await readTierStatus(client, nodes[0]!);
-  return { clusterId: clusterId ?? '', brokerCount: nodes.length, tierAddress: tier?.address ?? null, topics };
+  return {
+    clusterId: clusterId ?? '',
+    brokerCount: nodes.length,
+    defaultReplicationFactor: nodes.length === 1 ? 1 : await defaultReplicationFactor(client),
+    tierAddress: tier?.address ?? null,
+    topics,
+  };
+}
+
+/** The value is only for a note, so a user who may create no topic of this name can still restore. */
+async function defaultReplicationFactor(client: Client): Promise<number> {
+  const topics = [{ name: randomUUID(), numPartitions: 1, replicationFactor: -1 }];
+  const request = { topics, timeoutMs: requestWaitMs, validateOnly: true };
+  const trial = (await client.call(apiKey.CreateTopics, request, { controller: true })).topics[0]!;
+  return trial.errorCode === errorCode.NONE ? trial.replicationFactor : 1;
 }
 
 async function create(client: Client, topic: PlannedTopic, configs: ReadonlyMap<string, string>, isTrial: boolean) {

@@ -9,6 +9,55 @@ import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 /** A command has Node's four threads for files to itself. */
 const writeCount = 4;
 
+const addressForm = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is;
+const credentialKeys = [
+  'aws.access.key.id',
+  'aws.secret.access.key',
+  'aws.session.token',
+  'aws.credentials.file',
+  'aws.credentials.provider.class',
+];
+
+export interface Overrides {
+  /** The properties that still count. */
+  readonly properties: ReadonlyMap<string, string>;
+  /** A sentence for each variable that replaces some of them. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * A broker's properties describe its tiered storage, and the address may lie elsewhere. So the environment wins if it
+ * names another server, and for region and credentials also if the address names another bucket.
+ */
+export function withOverrides(text: string, all: ReadonlyMap<string, string>, env: Variables = process.env): Overrides {
+  const [, scheme, bucket] = addressForm.exec(text) ?? [];
+  if (scheme?.toLowerCase() !== 's3') return { properties: all, notes: [] };
+  const storage = BucketSettings.ofBroker(all).under('storage.');
+  const properties = new Map(all);
+  const notes: string[] = [];
+  const firstSet = (...names: string[]) => names.find((name) => env[name]);
+  const endpoint = firstSet('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
+  const own = storage.text('s3.endpoint.url');
+  const server = endpoint === undefined ? null : URL.parse(env[endpoint]!);
+  if (endpoint !== undefined && own !== undefined && server?.href !== URL.parse(own)?.href) {
+    // Neither the credentials of the tier nor its other settings are meant for that server.
+    for (const key of all.keys()) if (key.startsWith(storage.nameOf(''))) properties.delete(key);
+    const where = `${text} is on ${server?.origin ?? 'the server'} (${endpoint})`;
+    return { properties, notes: [`${where}; ${storage.nameOf('*')} counts only for tiered storage`] };
+  }
+  if ((storage.text('s3.bucket.name') ?? bucket) === bucket) return { properties, notes };
+  const override = (variable: string | undefined, keys: readonly string[]): void => {
+    const set = keys.filter((key) => storage.text(key) !== undefined).map((key) => storage.nameOf(key));
+    if (variable === undefined || set.length === 0) return;
+    for (const key of set) properties.delete(key);
+    notes.push(`${text} is opened with ${variable}; ${set[0]} counts only for tiered storage`);
+  };
+  const region = firstSet('AWS_REGION', 'AWS_DEFAULT_REGION');
+  if (region !== undefined && env[region] !== storage.text('s3.region')) override(region, ['s3.region']);
+  override(firstSet('AWS_ACCESS_KEY_ID'), credentialKeys);
+  return { properties, notes };
+}
+
 /**
  * The store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a broker's
  * keys for S3 (`rsm.config.storage.*`); the environment gives the rest. Sends no request.
@@ -18,7 +67,7 @@ export function openAddress(
   properties: ReadonlyMap<string, string> = new Map(),
   env: Variables = process.env,
 ): ObjectStore {
-  const match = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is.exec(text);
+  const match = addressForm.exec(text);
   if (match === null) {
     if (text.trim() !== '' && !/^s3:/i.test(text)) return new DirectoryStore(text, { createsRoot: true, writeCount });
     throw new StoreSettingsError(`${JSON.stringify(text)} is neither s3://bucket/prefix nor a directory`);

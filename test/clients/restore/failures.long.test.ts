@@ -1,6 +1,6 @@
 /** Restores into three nodes whose leaders are killed, and into Apache Kafka, which must refuse them. */
 import assert from 'node:assert/strict';
-import { globSync, renameSync, statSync } from 'node:fs';
+import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Client, connect } from '../../../client/client.ts';
@@ -86,9 +86,11 @@ async function checkEachLeader(topic: string): Promise<void> {
 test('a restore goes on after a kill of the leader, between two runs and within one', async () => {
   const line = `backup restore --from ${place} --topics source --as copied --copy`;
   const file = globSync(join(place, 'segments/saved/source-*/0/*.log')).sort()[4]!;
-  renameSync(file, `${file}.away`);
+  // Only a read finds this damage, so the restore begins and then stops.
+  const bytes = readFileSync(file);
+  writeFileSync(file, bytes.with(100, bytes[100]! ^ 1));
   await millrace.run(line, 1);
-  renameSync(`${file}.away`, file);
+  writeFileSync(file, bytes);
   const before = cluster.node(await leaderOf('copied'));
   await before.kill();
   await before.start();

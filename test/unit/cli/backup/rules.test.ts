@@ -19,11 +19,12 @@ test('prune keeps by count, age and day, and the newest of each series', () => {
     id: `${hour}`,
     clusterId: 'a',
     selection: null,
+    generation: '1',
     takenAtMs: hour * hourMs,
   }));
   const others = [
-    { ...all[0]!, id: 'b', clusterId: 'b' },
-    { ...all[0]!, id: 's', selection: ['orders'] },
+    { ...all[0]!, id: 'b', clusterId: 'b', generation: 'b' },
+    { ...all[0]!, id: 's', selection: ['orders'], generation: 's' },
   ];
   const kept = (rules: KeepRules) => [...keptBy(rules, [...all, ...others], 60 * hourMs)].join();
   assert.equal(kept({}), '50,49,26,25,2,1,b,s');

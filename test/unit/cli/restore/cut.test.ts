@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BatchFacts, Cutter, cutAll, type PartitionCut } from '../../../../cli/restore/cut.ts';
+import { type BatchFacts, Cutter, type PartitionCut } from '../../../../cli/restore/cut.ts';
+import { Outcomes } from '../../../../cli/restore/transactions.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
@@ -11,15 +12,18 @@ const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, prod
 };
 
 /** Each batch has one offset. */
-function cut(logs: readonly (readonly Written[])[], atMs: number): PartitionCut[] {
+function decide(logs: readonly (readonly Written[])[], atMs: number) {
   const cutters = logs.map((log) => {
     const hasTransactions = log.some(({ kind }) => kind !== 'plain');
     const cutter = new Cutter(atMs, 0, new Map(), hasTransactions);
     for (const [offset, each] of log.entries()) if (!cutter.take({ ...each, nextOffset: offset + 1 })) break;
     return cutter;
   });
-  return cutAll(cutters);
+  const outcomes = new Outcomes(cutters.flatMap((cutter) => cutter.evidence()));
+  return { cuts: cutters.map((cutter) => cutter.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
 }
+
+const cut = (logs: readonly (readonly Written[])[], atMs: number): PartitionCut[] => decide(logs, atMs).cuts;
 
 const brief = (cuts: readonly PartitionCut[]): string[] =>
   cuts.map(({ endOffset, closings }) =>
@@ -70,6 +74,31 @@ test('with one epoch and old timestamps, a marker belongs to the nearer one of a
   logs[0]![3] = batch('commit', 44);
   assert.deepEqual(brief(cut(logs, 21)), ['3 abort', '1 commit']);
   assert.deepEqual(brief(cut(logs, 30)), ['3 abort', '3 abort']);
+});
+
+test('with one epoch, a record that is stamped before the previous marker does not commit half of its transaction', () => {
+  const earlier = [batch('data', 5), batch('commit', 10)];
+  const outcome = (...others: Written[][]) => {
+    const { cuts, isCertain } = decide([earlier, ...others], 400);
+    return [...brief(cuts).slice(1), isCertain];
+  };
+  for (const [debitMs, creditMs] of [
+    [700, 700],
+    [700, 703],
+    [703, 700],
+  ] as const) {
+    const debit = [batch('data', 9), batch('commit', debitMs)];
+    assert.deepEqual(outcome(debit, [batch('data', 110), batch('commit', creditMs)]), ['1 abort', '1 abort', true]);
+  }
+  // These markers may also be late ones of the first transaction.
+  const late = [batch('data', 9), batch('commit', 700)];
+  assert.deepEqual(outcome(late), ['1 abort', false]);
+  assert.deepEqual(outcome(late, [batch('data', 110), batch('commit', 900)]), ['1 abort', '1 abort', false]);
+});
+
+test('with one epoch, a producer whose clock is ahead gets its transaction committed everywhere', () => {
+  const logs = [20, 21].map((timeMs, index) => [batch('data', index === 0 ? 10 : 500), batch('commit', timeMs)]);
+  assert.deepEqual(brief(cut(logs, 20)), ['2', '1 commit']);
 });
 
 test('a transaction that is aborted in one partition is not committed in another', () => {

@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type {
-  GroupEntry,
-  Manifest,
-  PartitionEntry,
-  SegmentEntry,
-  TopicEntry,
-} from '../../../../cli/backup/manifest.ts';
+import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from '../../../../cli/backup/manifest.ts';
 import { borrowable } from '../../../../cli/restore/borrow.ts';
 import { choose } from '../../../../cli/restore/choose.ts';
 import { fitted, threats } from '../../../../cli/restore/configs.ts';
-import { addOffsets, type PlannedGroup } from '../../../../cli/restore/groups.ts';
 import { historyOf, joined } from '../../../../cli/restore/history.ts';
+import { firstProducerId } from '../../../../cli/restore/producer-ids.ts';
 import { markText, readMark } from '../../../../cli/restore/progress-mark.ts';
 import { readTime } from '../../../../cli/restore/time.ts';
 
@@ -24,15 +18,19 @@ test('a time without a zone is local, and one that does not exist is refused', (
     '2026-12-24 10:15',
     '2026-12-24T09:15:00Z',
     '2026-12-24T14:45+0530',
+    '2026-12-24 09:15:00.000999 UTC',
+    String(Date.UTC(2026, 11, 24, 9, 15)),
     '2026-12-24T04:15:00,0-05',
   ]) {
     assert.equal(readTime(text).timeMs, Date.UTC(2026, 11, 24, 9, 15), text);
   }
   assert.equal(readTime('2026-07-01').timeMs, Date.UTC(2026, 5, 30, 22));
-  for (const text of ['yesterday', '10:15', '1798000000000', '']) assert.throws(() => readTime(text), /is not a time/);
+  for (const text of ['yesterday', '10:15', '1798000000', '']) assert.throws(() => readTime(text), /is not a time/);
   for (const text of ['2026-02-30', '2026-13-01', '2026-01-01T25:00'])
     assert.throws(() => readTime(text), /no such time/);
   assert.throws(() => readTime('2026-03-29T02:30'), /skipped that time/);
+  assert.match(readTime('2026-10-25T02:30').explanation, /T00:30.* twice; the second is --at 2026-10-25T01:30/);
+  for (const text of ['2026-10-25T01:59', '2026-10-25T03:00']) assert.doesNotMatch(readTime(text).explanation, /twice/);
 });
 
 const topic = (name: string, id = name, more: Partial<TopicEntry> = {}): TopicEntry => {
@@ -68,12 +66,14 @@ async function chosen(
     ids: manifests.map(({ id }) => id),
     manifest: async (id: string) => manifests.find((each) => each.id === id)!,
     hadRecords: async ({ entry }: { entry: TopicEntry }, timeMs: number) => Number(entry.id) <= timeMs,
+    lacksBeginning: async () => false,
   };
-  const { topics, whole } = await choose(backups, names, atMs);
+  const { topics, whole, differences } = await choose(backups, names, atMs);
   const texts = topics.map(
     ({ entry, manifest, before }) => `${entry.name} ${before?.manifest.id ?? ''}>${manifest.id}`,
   );
-  return [...texts, whole?.id ?? 'no access'];
+  const flagged = differences.filter(({ needsFlag }) => needsFlag).map(({ kind, topic }) => `${topic} ${kind}`);
+  return [...texts, whole?.id ?? 'no access', ...flagged];
 }
 
 test('a topic comes from the newest backup that has it, and a whole restore leaves deleted topics out', async () => {
@@ -90,9 +90,29 @@ test('a time takes the backups on both sides of it, and the topic that had the n
     [topic('a'), topic('again', '17'), topic('new', '18')],
   ];
   assert.deepEqual(await chosen(lists, null, 15), ['a b1>b2', 'again >b1', 'b1']);
-  assert.deepEqual(await chosen(lists, null, 19), ['a b1>b2', 'again >b2', 'new >b2', 'b1']);
+  assert.deepEqual(await chosen(lists, null, 19), ['a b1>b2', 'again >b2', 'new >b2', 'b1', 'again other-topic']);
   assert.deepEqual(await chosen(lists, ['a'], 5), ['a >b1', 'no access']);
   assert.deepEqual(await chosen(lists, ['a'], 25), ['a >b2', 'no access']);
+});
+
+test('a topic that was made again does not win by timestamps from before its creation', async () => {
+  assert.deepEqual(await chosen([[topic('a', '1')], [topic('a', '5')]], ['a'], 15), ['a >b1', 'no access']);
+});
+
+test('a name with * stands for the topics of that time, or for deleted ones if there are no others', async () => {
+  const lists = [
+    [topic('a1'), topic('a2'), topic('b1')],
+    [topic('a2'), topic('a3')],
+  ];
+  assert.deepEqual(await chosen(lists, ['a*', 'b*'], null), ['a2 >b2', 'a3 >b2', 'b1 >b1', 'no access']);
+  await assert.rejects(chosen(lists, ['c*'], null), /No backup has the topic c\*/);
+});
+
+test('producer ids go on far above those of the backup, and above those of an earlier restore of it', () => {
+  const nowMs = Date.UTC(2026, 11, 24);
+  const [first, second] = [firstProducerId(5n, nowMs), firstProducerId(5n, nowMs + 1000)];
+  assert.ok(first > 1_000_000_000n && second >= first + 1_000_000n && second < 2n ** 53n);
+  assert.ok(firstProducerId(second, nowMs) >= second + 1_000_000_000n);
 });
 
 const segment = (startOffset: number, endOffset: number, epoch = 0): SegmentEntry => ({
@@ -155,6 +175,8 @@ test('a smaller cluster gets fewer replicas, and one without a tier none of its 
   const small = fitted(topic('a', 'a', { configs }), 1, false);
   assert.deepEqual([small.replicationFactor, small.notes.length], [1, 3]);
   assert.deepEqual(Object.fromEntries(small.configs), { 'min.insync.replicas': '1', 'segment.ms': '9' });
+  const chosenFactor = fitted(topic('a', 'a', { replicationFactor: 1 }), 3, true, 3);
+  assert.deepEqual([chosenFactor.replicationFactor, chosenFactor.notes], [3, []]);
   const same = fitted(topic('a', 'a', { configs }), 5, true);
   assert.deepEqual([same.replicationFactor, Object.fromEntries(same.configs), same.notes], [3, configs, []]);
 });
@@ -174,32 +196,6 @@ test('limits of retention are raised only if they would delete restored records'
   assert.deepEqual(raised('delete', hourMs, 150), []);
   assert.deepEqual(raised('compact,delete', 2 * hourMs, 151), [`retention.ms=${26 * hourMs}`, 'retention.bytes=251']);
   assert.deepEqual(raised('compact', 2 * hourMs, 151), []);
-});
-
-test('a group goes on where it was at the time, and never beyond the restored end', () => {
-  const history = [
-    { timeMs: 10, offset: 3 },
-    { timeMs: 20, offset: 8 },
-  ];
-  const entry = {
-    topic: 'a',
-    partition: 0,
-    offset: 9,
-    leaderEpoch: 2,
-    metadata: 'm',
-    timeMs: 30,
-    logOffset: 0,
-    history,
-  };
-  const groups: GroupEntry[] = [
-    { name: 'g', type: 'classic', configs: {}, offsets: [entry, { ...entry, topic: 'other' }] },
-  ];
-  const at = (atMs: number | null, end: number) => {
-    const planned = new Map<string, PlannedGroup>();
-    addOffsets(planned, groups, new Map([['a', { name: 'b', ends: [end] }]]), atMs);
-    return planned.get('g')?.offsets.map((each) => `${each.topic} ${each.offset} ${each.leaderEpoch} ${each.metadata}`);
-  };
-  assert.deepEqual([at(null, 9), at(15, 9), at(25, 6), at(5, 9)], [['b 9 2 m'], ['b 3 -1 '], ['b 6 -1 '], undefined]);
 });
 
 test('the mark of a restore is read as it was written', () => {

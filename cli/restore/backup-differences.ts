@@ -1,0 +1,55 @@
+/** The differences that come from which backups are used. */
+import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import type { ChosenTopic } from './choose.ts';
+import type { Difference } from './differences.ts';
+import { some } from './notes.ts';
+import type { PlannedRecords } from './records.ts';
+import { timeText } from './time.ts';
+
+/** The warning of a backup whose copy of a partition may lack keys. */
+const overtaken = /^(\S+)-(\d+) was compacted faster/;
+
+export async function hasTransactions(topics: PlannedRecords['topics'], among: readonly ChosenTopic[]) {
+  let found = false;
+  const partitions = among.flatMap((topic) => topics.get(topic)!);
+  await inParallel(partitions, requestsAtOnce, async ({ records }) => {
+    if (!found && (await records.hasTransactions())) found = true;
+  });
+  return found;
+}
+
+/** What is known only from a backup that is older than the time of the restore. */
+export async function earlierStates(topics: PlannedRecords['topics'], atMs: number | null): Promise<Difference[]> {
+  const all = [...topics.keys()];
+  const timeOf = ({ manifest }: ChosenTopic): number => Math.min(manifest.takenAtMs, atMs ?? manifest.takenAtMs);
+  const newestMs = all.reduce((max, topic) => Math.max(max, timeOf(topic)), 0);
+  const older = all.filter((topic) => timeOf(topic) < (atMs ?? newestMs));
+  const found: Difference[] = [];
+  if (all.some(({ before }) => before !== null)) {
+    const text = 'A topic or a configuration that came and went between two backups is in neither of them';
+    found.push({ kind: 'configuration', topic: null, needsFlag: false, text });
+  }
+  for (const [{ id, takenAtMs }, own] of Map.groupBy(older, ({ manifest }) => manifest)) {
+    const newer = all.filter((topic) => timeOf(topic) > takenAtMs);
+    const needsFlag = await hasTransactions(topics, newer);
+    const state = `backup ${id} ends at ${timeText(takenAtMs)}, ${atMs === null ? 'before the others' : 'before --at'}, and the topic comes back as it was then`;
+    const split = `. Later transactions are restored only in ${some(newer.map(({ entry }) => entry.name))}`;
+    const text = needsFlag ? state + split : state;
+    for (const { entry } of own) found.push({ kind: 'earlier-state', topic: entry.name, needsFlag, text });
+  }
+  return found;
+}
+
+/** Splits the warnings of the backups into differences and notes. */
+export function backupWarnings(topics: readonly ChosenTopic[], differences: Difference[], notes: string[]): void {
+  const used = topics.flatMap((topic) => (topic.before === null ? [topic] : [topic.before, topic]));
+  for (const [{ id, warnings }, own] of Map.groupBy(used, ({ manifest }) => manifest)) {
+    for (const warning of warnings) {
+      const [, topic, partition] = overtaken.exec(warning) ?? [];
+      const text = `Backup ${id}: ${warning}`;
+      if (!own.some(({ entry }) => entry.name === topic)) notes.push(text);
+      else
+        differences.push({ kind: 'compacted', topic: topic!, partitions: [Number(partition)], needsFlag: true, text });
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/** The backups that a restore may use. Each manifest and each list of groups is read once. */
+import type { GroupsPart, Manifest } from '../backup/manifest.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import type { Backups } from './choose.ts';
+import { historyOf } from './history.ts';
+import { BackedPartition } from './source.ts';
+
+export interface ReadBackups extends Backups {
+  groups(manifest: Manifest): Promise<GroupsPart>;
+}
+
+export function backupsOf(place: BackupPlace, ids: readonly string[]): ReadBackups {
+  const manifests = new Map<string, Promise<Manifest>>();
+  const groups = new Map<string, Promise<GroupsPart>>();
+  return {
+    ids,
+    manifest(id) {
+      if (!manifests.has(id)) manifests.set(id, place.manifest(id));
+      return manifests.get(id)!;
+    },
+    groups(manifest) {
+      if (!groups.has(manifest.id)) groups.set(manifest.id, place.groups(manifest));
+      return groups.get(manifest.id)!;
+    },
+    async hadRecords({ entry }, timeMs) {
+      for (const each of await place.partitions(entry)) {
+        const source = new BackedPartition(place.segments, entry, each.partition, historyOf(each, false));
+        if (await source.beginsBy(timeMs)) return true;
+      }
+      return false;
+    },
+    async lacksBeginning({ entry }) {
+      return (await place.partitions(entry)).some(
+        ({ startOffset, segments }) => startOffset > 0 || segments[0]?.hasGaps,
+      );
+    },
+  };
+}

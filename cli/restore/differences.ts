@@ -1,0 +1,51 @@
+/** How the restored state may differ from the one that the cluster had at the time of the restore. */
+
+export type DifferenceKind =
+  /** The topic comes from a backup that was taken before that time. */
+  | 'earlier-state'
+  /** Two topics had the name, and the time of the change is not known. */
+  | 'other-topic'
+  | 'left-out'
+  | 'empty'
+  | 'configuration'
+  | 'partitions'
+  /** Records that may have been deleted by then come back. */
+  | 'deleted-records'
+  | 'missing-records'
+  /** Records that were written later may come back, because their timestamps are old. */
+  | 'timestamps'
+  | 'compacted'
+  | 'replaced-records'
+  | 'damaged'
+  | 'transaction'
+  | 'offsets'
+  | 'other-cluster';
+
+export interface Difference {
+  readonly kind: DifferenceKind;
+  /** By its name in the backup; null if the difference is not about one topic. */
+  readonly topic: string | null;
+  /** Absent if it may be about any of them. */
+  readonly partitions?: readonly number[];
+  readonly groups?: readonly string[];
+  /**
+   * True if the restore needs `--accept-differences`: the result may be a state that never existed. Otherwise it has
+   * values that the cluster had at the time of a backup.
+   */
+  readonly needsFlag: boolean;
+  readonly text: string;
+}
+
+export function differenceText({ topic, text }: Difference): string {
+  return topic === null ? text : `Topic ${topic}: ${text}`;
+}
+
+/** The end is exclusive. */
+export interface OffsetRange {
+  readonly startOffset: number;
+  readonly endOffset: number;
+}
+
+export function rangeText(partition: number, { startOffset, endOffset }: OffsetRange): string {
+  return `${startOffset} to ${endOffset - 1} of partition ${partition}`;
+}

@@ -1,0 +1,73 @@
+/** Which offsets and configurations the groups get, and which of those offsets may not be the ones of that time. */
+import type { GroupsPart, Manifest } from '../backup/manifest.ts';
+import type { ChosenTopic } from './choose.ts';
+import { type Position, positionsAt } from './commits.ts';
+import type { Difference } from './differences.ts';
+import { addOffset, groupIn, type PlannedGroup } from './groups.ts';
+import { some } from './notes.ts';
+import type { PlannedTopic } from './plan.ts';
+import { timeText } from './time.ts';
+import type { Outcomes } from './transactions.ts';
+
+/** Older backups do not say which transaction a commit belongs to. One this close to the time may be split. */
+const markerSpreadMs = 100;
+
+export interface GroupFacts {
+  readonly atMs: number | null;
+  readonly outcomes: Outcomes;
+  usesTransactions(): Promise<boolean>;
+  readonly differences: Difference[];
+  groups(manifest: Manifest): Promise<GroupsPart>;
+}
+
+export async function planGroups(topics: readonly PlannedTopic[], whole: Manifest | null, facts: GroupFacts) {
+  const planned = new Map<string, PlannedGroup>();
+  const backupsOf = ({ manifest, before }: ChosenTopic): string => `${before?.manifest.id} ${manifest.id}`;
+  for (const own of Map.groupBy(topics, ({ chosen }) => backupsOf(chosen)).values()) {
+    const { manifest, before } = own[0]!.chosen;
+    const part = await facts.groups(manifest);
+    const earlier = before === null ? null : await facts.groups(before.manifest);
+    const atMs = facts.atMs !== null && facts.atMs < manifest.takenAtMs ? facts.atMs : Number.POSITIVE_INFINITY;
+    const byTopic = Map.groupBy(positionsAt(part, earlier, atMs, facts.outcomes), ({ topic }) => topic);
+    for (const { name, chosen, partitions } of own) {
+      const positions = (byTopic.get(chosen.entry.name) ?? []).filter(({ partition }) => partition < partitions.length);
+      for (const each of positions) addOffset(planned, each, name, partitions[each.partition]!.cut.endOffset);
+      facts.differences.push(...inexact(chosen.entry.name, positions));
+    }
+    const names = new Set(own.map(({ chosen }) => chosen.entry.name));
+    facts.differences.push(...(await unknownCommits(part, names, atMs, facts)));
+  }
+  for (const { name, configs } of whole === null ? [] : (await facts.groups(whole)).groups) {
+    if (Object.keys(configs).length > 0) groupIn(planned, name).configs = configs;
+  }
+  return [...planned.values()];
+}
+
+function inexact(topic: string, positions: readonly Position[]): Difference[] {
+  const doubtful = positions.filter(({ isExact }) => !isExact);
+  return [...Map.groupBy(doubtful, ({ isTransactional }) => isTransactional)].map(([needsFlag, own]) => {
+    const groups = [...new Set(own.map(({ group }) => group))].sort();
+    const cause = `the backups may lack the last commits of ${some(groups)} before that time`;
+    const effect = needsFlag ? 'repeat transactions that are already committed' : 'read records again';
+    const text = `${cause}. These groups get the last offsets that are known, if any, and may ${effect}`;
+    return { kind: 'offsets', topic, groups, needsFlag, text };
+  });
+}
+
+/** What cannot be told for each group. */
+async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atMs: number, facts: GroupFacts) {
+  const found: Difference[] = [];
+  const fromMs = Math.max(part.historyFromMs, part.incompleteUntilMs ?? 0);
+  if (fromMs > atMs) {
+    const text = `The backups know every commit only from ${timeText(fromMs)} on. A group that was deleted before then may get no offsets`;
+    found.push({ kind: 'offsets', topic: null, needsFlag: false, text });
+  }
+  if (part.deleted !== undefined) return found;
+  const isNear = ({ timeMs }: { readonly timeMs: number }): boolean => Math.abs(timeMs - atMs) <= markerSpreadMs;
+  const groups = part.groups
+    .filter(({ offsets }) => offsets.some((each) => topics.has(each.topic) && [...each.history, each].some(isNear)))
+    .map(({ name }) => name);
+  if (groups.length === 0 || !(await facts.usesTransactions())) return found;
+  const text = `The backup is of an older release and does not say which transactions the commits of ${some(groups)} at that time belong to. These groups may skip or repeat one transaction`;
+  return [...found, { kind: 'offsets', topic: null, groups, needsFlag: true, text } as const];
+}

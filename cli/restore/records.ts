@@ -1,0 +1,129 @@
+/** Which records each partition gets. It only reads the backups. */
+import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import type { ChosenTopic } from './choose.ts';
+import { evidenceIn } from './commits.ts';
+import type { PartitionCut } from './cut.ts';
+import { type Damage, findDamage } from './damage.ts';
+import { historyOf, joined } from './history.ts';
+import { BackedPartition, type Scan } from './source.ts';
+import { type Evidence, Outcomes } from './transactions.ts';
+
+/** A restore at once reads so much to check it, which takes about a second. Beyond that it only lists the objects. */
+const maxVerifiedBytes = 64 * 1024 * 1024;
+
+export interface PartitionRecords {
+  /** Without the damaged segments. */
+  readonly records: BackedPartition;
+  readonly cut: PartitionCut;
+  /** In the chosen backup, and in the one before the time. */
+  readonly entry: PartitionEntry;
+  readonly before: PartitionEntry | undefined;
+  readonly damaged: readonly (readonly [SegmentEntry, string])[];
+  /** The first offset after the earlier backup that compaction has removed; infinite if none was seen. */
+  readonly firstGapOffset: number;
+  /** As in a Scan. */
+  readonly oldestMs: number;
+  /** The producers whose transaction in this partition is committed or aborted by a guess. */
+  readonly doubtful: readonly bigint[];
+}
+
+export interface PlannedRecords {
+  readonly topics: ReadonlyMap<ChosenTopic, readonly PartitionRecords[]>;
+  readonly outcomes: Outcomes;
+  /** Every segment was read and compared with its checksums. */
+  readonly isVerified: boolean;
+}
+
+export interface RecordOptions {
+  readonly atMs: number | null;
+  readonly verify: boolean;
+  readonly mayBorrow: boolean;
+  groups(manifest: Manifest): Promise<GroupsPart>;
+}
+
+interface Source extends Pick<PartitionRecords, 'records' | 'entry' | 'before'> {
+  readonly topic: ChosenTopic;
+}
+
+export async function planRecords(place: BackupPlace, chosen: readonly ChosenTopic[], options: RecordOptions) {
+  const { atMs, mayBorrow } = options;
+  const listed = await sourcesOf(place, chosen, atMs);
+  const segments = listed.flatMap(({ records }) => records.history.segments);
+  const isSmall = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= maxVerifiedBytes;
+  const checks = { needsIndexes: mayBorrow || atMs !== null, reads: options.verify || (mayBorrow && isSmall) };
+  const damage = await findDamage(
+    place,
+    listed.map(({ records }) => records),
+    checks,
+  );
+  const sources = listed.map((source) => withoutDamaged(source, damage));
+  const scans = new Map<Source, Scan>();
+  const evidence: Evidence[][] = [];
+  if (atMs !== null) {
+    await inParallel(sources, requestsAtOnce, async (source) => {
+      scans.set(source, await source.records.scan(atMs, isCompacted(source.topic)));
+    });
+    for (const { cutter } of scans.values()) evidence.push(cutter.evidence());
+    for (const manifest of new Set(chosen.map((each) => each.manifest))) {
+      if (manifest.takenAtMs > atMs) evidence.push([...evidenceIn(await options.groups(manifest), atMs)]);
+    }
+  }
+  const outcomes = new Outcomes(evidence.flat());
+  const topics = new Map<ChosenTopic, PartitionRecords[]>(chosen.map((topic) => [topic, []]));
+  for (const source of sources) {
+    const {
+      cutter,
+      firstGapOffset = Number.POSITIVE_INFINITY,
+      oldestMs = Number.POSITIVE_INFINITY,
+    } = scans.get(source) ?? {};
+    const doubtful = (cutter?.evidence() ?? []).flatMap(({ producerId, pending }) =>
+      pending !== null && !outcomes.isCertain(producerId) ? producerId : [],
+    );
+    const cut = cutter?.finish(outcomes) ?? wholeOf(source.records);
+    topics.get(source.topic)!.push({ ...source, cut, firstGapOffset, oldestMs, doubtful });
+  }
+  for (const [topic, partitions] of topics) topics.set(topic, withoutLaterPartitions(topic, partitions));
+  return { topics, outcomes, isVerified: checks.reads } satisfies PlannedRecords;
+}
+
+async function sourcesOf(place: BackupPlace, topics: readonly ChosenTopic[], atMs: number | null): Promise<Source[]> {
+  const sources: Source[] = [];
+  await inParallel(topics, requestsAtOnce, async (topic) => {
+    const earlier = topic.before === null ? [] : await place.partitions(topic.before.entry);
+    const isCertain = atMs === null || topic.manifest.takenAtMs <= atMs;
+    for (const entry of await place.partitions(topic.entry)) {
+      const before = earlier[entry.partition];
+      const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry, atMs!);
+      const records = new BackedPartition(place.segments, topic.entry, entry.partition, history);
+      sources.push({ topic, entry, before, records });
+    }
+  });
+  return sources;
+}
+
+function withoutDamaged(source: Source, damage: Damage): Source & Pick<PartitionRecords, 'damaged'> {
+  const { segments } = source.records.history;
+  const damaged = segments.flatMap((each) => (damage.has(each) ? [[each, damage.get(each)!] as const] : []));
+  return { ...source, damaged, records: source.records.withSegments(segments.filter((each) => !damage.has(each))) };
+}
+
+function isCompacted({ entry, before }: ChosenTopic): boolean {
+  return [entry, before?.entry].some((each) => each?.configs['cleanup.policy']?.includes('compact'));
+}
+
+function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): PartitionCut {
+  const closings = openTransactions.map(({ producerId, producerEpoch }) => {
+    return { producerId: BigInt(producerId), producerEpoch, isCommit: false };
+  });
+  return { endOffset, closings };
+}
+
+/** Partitions that were added between the two backups are taken for later ones, unless one may have had records. */
+function withoutLaterPartitions({ before }: ChosenTopic, partitions: PartitionRecords[]): PartitionRecords[] {
+  const count = before?.entry.partitionCount ?? partitions.length;
+  const isUnused = ({ cut, firstGapOffset, damaged }: PartitionRecords): boolean =>
+    cut.endOffset === 0 && firstGapOffset > 0 && damaged.length === 0;
+  return partitions.slice(count).every(isUnused) ? partitions.slice(0, count) : partitions;
+}

@@ -1,0 +1,139 @@
+/** How a restored topic may differ from the topic at that time. Pure. */
+import type { ChosenTopic } from './choose.ts';
+import { type Difference, type DifferenceKind, rangeText } from './differences.ts';
+import { hasDiverged } from './history.ts';
+import { some } from './notes.ts';
+import type { PartitionRecords } from './records.ts';
+import { timeText } from './time.ts';
+
+/** A producer may hold a record this long before it is written. */
+const usualDelayMs = 1000;
+
+/** `atMs` is null for the newest state. */
+export function topicDifferences(topic: ChosenTopic, partitions: readonly PartitionRecords[], atMs: number | null) {
+  const isBetween = atMs !== null && atMs < topic.manifest.takenAtMs;
+  const rules = isBetween ? [...recordRules(topic), damageRule] : [damageRule];
+  const found = rules.flatMap(({ kind, needsFlag, detail, text }): Difference[] => {
+    const details = partitions.map((each) => [each.entry.partition, detail(each)] as const).filter(([, own]) => own);
+    if (details.length === 0) return [];
+    const where = { topic: topic.entry.name, partitions: details.map(([partition]) => partition) };
+    return [{ kind, ...where, needsFlag, text: text(some(details.map(([, own]) => String(own)))) }];
+  });
+  return isBetween ? [...found, ...emptiness(topic, partitions), ...settingChanges(topic, partitions.length)] : found;
+}
+
+interface Rule {
+  readonly kind: DifferenceKind;
+  readonly needsFlag: boolean;
+  /** What the rule finds in a partition; false if it finds nothing. */
+  detail(partition: PartitionRecords): string | false;
+  text(details: string): string;
+}
+
+const damageRule: Rule = {
+  kind: 'damaged',
+  needsFlag: true,
+  detail({ entry, cut, damaged }) {
+    // A segment after the cut matters only for the markers of transactions that are open there.
+    const needed = damaged.filter(([{ startOffset }]) => startOffset <= cut.endOffset || cut.closings.length > 0);
+    const texts = needed.map(([{ startOffset, endOffset }, cause]) => {
+      return `${rangeText(entry.partition, { startOffset, endOffset: endOffset + 1 })} (${cause})`;
+    });
+    return texts.length > 0 && some(texts);
+  },
+  text: (details) =>
+    `the backup is damaged at offsets ${details}. These records are left out, and transactions that reach into them are incomplete`,
+};
+
+function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
+  const exact = `--backup ${(earlier?.manifest ?? manifest).id}${earlier === null ? ' without --at' : ''}`;
+  const advice = `\`${exact}\` restores the exact state of ${timeText((earlier?.manifest ?? manifest).takenAtMs)}`;
+  return [
+    {
+      kind: 'missing-records',
+      needsFlag: true,
+      detail({ entry: { partition, startOffset }, before, cut }) {
+        const savedEnd = before?.endOffset ?? 0;
+        const isLost = startOffset > savedEnd && (earlier !== null || cut.endOffset <= startOffset);
+        return isLost && rangeText(partition, { startOffset: savedEnd, endOffset: startOffset });
+      },
+      text: (details) => `offsets ${details} were deleted before a backup had copied them. ${advice}`,
+    },
+    {
+      kind: 'missing-records',
+      needsFlag: false,
+      detail: ({ entry, cut }) => earlier === null && entry.startOffset > 0 && cut.endOffset > entry.startOffset && '-',
+      text: () => 'no backup is from before that time, so records that were deleted after it do not come back',
+    },
+    {
+      kind: 'deleted-records',
+      needsFlag: false,
+      detail: ({ entry, before }) => before !== undefined && entry.startOffset > before.startOffset && '-',
+      text: () =>
+        'the records that were deleted between the two backups come back, also those deleted before that time',
+    },
+    {
+      kind: 'timestamps',
+      needsFlag: false,
+      detail: ({ oldestMs }) => earlier !== null && oldestMs < earlier.manifest.takenAtMs - usualDelayMs && '-',
+      text: () => 'its producers set old timestamps, so it may also get records that were written after that time',
+    },
+    {
+      kind: 'replaced-records',
+      needsFlag: true,
+      detail: ({ entry, before }) => before !== undefined && hasDiverged(before, entry) && String(entry.partition),
+      text: (details) =>
+        `an unclean election has replaced records of partitions ${details} between the two backups, and the new ones are restored. ${advice}`,
+    },
+    {
+      kind: 'compacted',
+      needsFlag: true,
+      detail({ entry, before, cut, firstGapOffset }) {
+        // A whole log also has the records that replaced the removed ones.
+        const isWhole = before === undefined && cut.endOffset === entry.endOffset && cut.closings.length === 0;
+        return firstGapOffset <= cut.endOffset && !isWhole && `${firstGapOffset} of partition ${entry.partition}`;
+      },
+      text: (details) =>
+        `compaction has removed records that no backup has, from offset ${details} on. Keys that were written again after that time may have an older value or none, and deleted keys may come back. ${advice}`,
+    },
+    {
+      kind: 'transaction',
+      needsFlag: true,
+      detail: ({ entry, doubtful }) => doubtful.length > 0 && `${doubtful.join(', ')} in partition ${entry.partition}`,
+      text: (details) =>
+        `the markers do not show which transaction of producer ${details} was the last one committed by then, so it may be restored in part. A slightly different time may be exact, and ${advice}`,
+    },
+  ];
+}
+
+/** A mistyped year must not pass for an empty topic. */
+function emptiness({ entry, before }: ChosenTopic, partitions: readonly PartitionRecords[]): Difference[] {
+  const isEmpty = partitions.every(({ cut, records }) => cut.endOffset <= records.history.startOffset);
+  if (before !== null || !isEmpty || entry.sizeBytes === 0) return [];
+  const text = 'the backup has records, but none from that time or before, so the topic will be empty';
+  return [{ kind: 'empty', topic: entry.name, needsFlag: true, text }];
+}
+
+/** Backups know the configuration and the number of partitions only at their own times. */
+function settingChanges({ entry, manifest, before }: ChosenTopic, partitionCount: number): Difference[] {
+  const note = (kind: DifferenceKind, text: string) => ({ kind, topic: entry.name, needsFlag: false, text });
+  if (before === null) {
+    const text = `no backup has it from before that time, so it gets the configuration and partitions of backup ${manifest.id}, and the records that are stamped early enough`;
+    return [note('configuration', text)];
+  }
+  const found: Difference[] = [];
+  const [then, later] = [before.entry.configs, entry.configs];
+  const changes = Object.keys({ ...then, ...later })
+    .filter((key) => then[key] !== later[key])
+    .map((key) => `${key} is ${then[key] ?? 'the default'} and later became ${later[key] ?? 'the default'}`);
+  if (changes.length > 0) {
+    found.push(
+      note('configuration', `it gets the configuration of backup ${before.manifest.id}: ${changes.join('; ')}`),
+    );
+  }
+  if (entry.partitionCount !== before.entry.partitionCount) {
+    const counts = `from ${before.entry.partitionCount} to ${entry.partitionCount} partitions`;
+    found.push(note('partitions', `it grew ${counts} between the two backups, and gets ${partitionCount}`));
+  }
+  return found;
+}

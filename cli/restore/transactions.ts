@@ -1,0 +1,107 @@
+/**
+ * Decides which transactions were committed at a point in time. The markers of a transaction are written one after the
+ * other, so the time may fall between them. It counts as committed with the first one, and the decision is made once
+ * for each producer, for all partitions and for the offsets of groups. Pure.
+ */
+
+export interface Stamp {
+  readonly producerEpoch: number;
+  readonly timeMs: number;
+}
+
+/** The first transaction of a producer in one log whose marker lies after the time. */
+export interface Pending {
+  readonly marker: Stamp;
+  readonly isCommit: boolean;
+  readonly lastData: Stamp;
+}
+
+/** What one log knows of a producer. */
+export interface Evidence {
+  readonly producerId: bigint;
+  /** Its last marker in time. `timeMs` is -1 if only the epoch is known. */
+  readonly ended: Stamp | null;
+  readonly pending: Pending | null;
+}
+
+/** Markers this close are of one transaction: the next one needs several round trips. */
+const simultaneousMs = 2;
+/** The markers of one transaction usually lie within this time. */
+const usualSpreadMs = 10;
+/** A pause of this length between two markers is rather the end of a transaction than a slow broker. */
+const longPauseMs = 50;
+
+interface Decision {
+  /** The highest epoch that was reached in time. */
+  readonly producerEpoch: number;
+  /** Before KIP-890: the markers of that epoch up to this time are of a transaction that was committed in time. */
+  readonly untilMs: number;
+  readonly isCertain: boolean;
+}
+
+/** Since KIP-890 each transaction ends with an epoch of its own. */
+const hasOwnEpoch = ({ marker, lastData }: Pending): boolean => marker.producerEpoch > lastData.producerEpoch;
+
+export class Outcomes {
+  private readonly decisions = new Map<bigint, Decision>();
+
+  constructor(evidence: Iterable<Evidence>) {
+    for (const [id, own] of Map.groupBy(evidence, ({ producerId }) => producerId)) this.decisions.set(id, decide(own));
+  }
+
+  wasCommitted(producerId: bigint, pending: Pending): boolean {
+    const decision = this.decisions.get(producerId);
+    const { producerEpoch, timeMs } = pending.marker;
+    if (!pending.isCommit || decision === undefined || producerEpoch > decision.producerEpoch) return false;
+    return hasOwnEpoch(pending) || producerEpoch < decision.producerEpoch || timeMs <= decision.untilMs;
+  }
+
+  /** False if the outcome of the producer's pending transaction is a guess. */
+  isCertain(producerId: bigint): boolean {
+    return this.decisions.get(producerId)?.isCertain ?? true;
+  }
+}
+
+function decide(evidence: readonly Evidence[]): Decision {
+  const greatest = (of: (ended: Stamp) => number): number =>
+    evidence.reduce((max, { ended }) => (ended === null ? max : Math.max(max, of(ended))), -1);
+  const producerEpoch = greatest((ended) => ended.producerEpoch);
+  const lastMs = greatest((ended) => (ended.producerEpoch === producerEpoch ? ended.timeMs : -1));
+  if (lastMs < 0) return { producerEpoch, untilMs: -1, isCertain: true };
+  // Before KIP-890, only the times tell one transaction of a producer from the next.
+  const candidatesMs: number[] = [];
+  let nextMs = Number.POSITIVE_INFINITY;
+  let hasEarlyStamps = false;
+  for (const { ended, pending } of evidence) {
+    if (pending === null || pending.marker.producerEpoch < producerEpoch) continue;
+    const { marker, lastData } = pending;
+    const hasItsMarker = ended !== null && lastMs - ended.timeMs <= simultaneousMs;
+    // A record that is stamped after its own marker only shows that the producer's clock is ahead.
+    const isWrittenLater = lastData.timeMs > lastMs && lastData.timeMs <= marker.timeMs;
+    hasEarlyStamps ||= hasItsMarker && lastData.timeMs <= lastMs;
+    const isNext = hasItsMarker || isWrittenLater || !pending.isCommit || marker.producerEpoch > producerEpoch;
+    if (isNext) nextMs = Math.min(nextMs, marker.timeMs);
+    else candidatesMs.push(marker.timeMs);
+  }
+  const timesMs = [lastMs, ...candidatesMs.filter((timeMs) => timeMs < nextMs).sort((a, b) => a - b)];
+  return { producerEpoch, ...lastMarker(timesMs, nextMs, hasEarlyStamps) };
+}
+
+/**
+ * `timesMs` has the last marker in time, and then those whose records are stamped before it. They are of the same
+ * transaction, unless a busy producer has stamped its next records early. The marker at `nextMs` is of a later one.
+ */
+function lastMarker(timesMs: readonly number[], nextMs: number, hasEarlyStamps: boolean) {
+  const last = timesMs.length - 1;
+  if (last === 0) return { untilMs: timesMs[0]!, isCertain: true };
+  const pausesMs = timesMs.map((timeMs, index) => (timesMs[index + 1] ?? nextMs) - timeMs);
+  const finalMs = pausesMs[last]!;
+  // The longest pause ends the transaction, and the one that agrees with the timestamps counts as a long one.
+  const trustsStamps = !hasEarlyStamps && finalMs >= simultaneousMs;
+  const finalWeight = Number.isFinite(finalMs) ? Math.max(finalMs, trustsStamps ? longPauseMs : 0) : longPauseMs;
+  const weights = pausesMs.with(last, finalWeight);
+  const end = weights.reduce((best, weight, index) => (weight > weights[best]! ? index : best), 0);
+  const otherMs = pausesMs.reduce((max, pauseMs, index) => (index === end ? max : Math.max(max, pauseMs)), 0);
+  const isClear = otherMs <= (end === last ? simultaneousMs : usualSpreadMs) && pausesMs[end]! >= 5 * (otherMs + 1);
+  return { untilMs: timesMs[end]!, isCertain: isClear };
+}

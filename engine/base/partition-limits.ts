@@ -66,6 +66,8 @@ export const upkeepLimits = {
 
 /** Idle partitions with other replicas (engine/replica/sleep). */
 export const sleepLimits = {
+  /** A fetcher whose partitions all sleep sends a request this often, well within `connections.max.idle.ms`. */
+  keepAliveMs: 10_000,
   /** Replicas of a shard that are opened at a time although no leader calls them. */
   openedAtOnce: 4096,
   /** A replica that is still behind after this time no longer keeps the next one waiting. */

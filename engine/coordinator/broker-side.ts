@@ -276,7 +276,7 @@ export class BrokerSide {
   private assignmentsOf(columns: SharedMetadata): DirectoryAssignments {
     if (this.assignments !== undefined) return this.assignments;
     const { metadata } = this.options;
-    const { config, logger, fatal } = this.options.node;
+    const { config, logger } = this.options.node;
     const assignments = new DirectoryAssignments({
       nodeId: config.nodeId,
       metadata: columns,
@@ -286,7 +286,6 @@ export class BrokerSide {
       brokerEpoch: () => this.registration.epoch,
       areAssigned: () => hasDirectoryAssignment(metadata.image.committed.features.get(metadataVersionFeature) ?? 0),
       send: (key, version, body, answered) => metadata.toController.sendOwn(key, version, body, answered),
-      failed: (error) => fatal('the controller could not be told where replicas lie', error),
     });
     this.assignments = assignments;
     assignments.start();

@@ -54,6 +54,8 @@ export class LogFinder {
   /** Directories of deleted partitions, which are to be removed. */
   private readonly doomed: { readonly directory: NodeDirectory; readonly name: string }[] = [];
   private readonly futures: FoundLog[] = [];
+  /** Logs that had committed records according to a checkpoint file, but have no directory beside that file. */
+  private readonly missing: FoundLog[] = [];
   /** Whether a checkpoint file has a line for a log that does not exist. */
   private hasStaleLines = false;
 
@@ -80,6 +82,7 @@ export class LogFinder {
     }
     for (const future of this.futures) await relying(future.directory, () => this.settleFuture(future));
     if (directories.some(({ disk }) => !disk.isOnline())) await this.giveUpMissing();
+    for (const log of this.missing) this.expectRecords(log);
   }
 
   /** Removes, one after the other and in the background, the directories that the last process had not removed yet. */
@@ -119,7 +122,10 @@ export class LogFinder {
     for (const lines of Object.values(offsets)) {
       for (const name of lines.keys()) {
         if (++seen % linesAtOnce === 0) await nextTurn();
-        this.hasStaleLines ||= !logs.has(name);
+        if (logs.has(name)) continue;
+        this.hasStaleLines = true;
+        if (lines !== offsets.highWatermark || lines.get(name) === 0) continue;
+        this.missing.push({ index, directory, name, parsed: parseDirectoryName(name), offsets });
       }
     }
   }
@@ -156,6 +162,22 @@ export class LogFinder {
     }
     this.take(row, log);
     return true;
+  }
+
+  /**
+   * Keeps the end of a log that is in no directory, so that it is found to be damaged when it is opened.
+   * After a crash the line may be that of a deleted topic; a replica that is refilled from others loses nothing by that.
+   */
+  private expectRecords(log: FoundLog): void {
+    const { partitions, runtime } = this.options.metadata;
+    const row = this.rowOf(log);
+    if (row < 0 || runtime.logDirectory(row) !== -1) return;
+    if (!log.directory.isClean && partitions.replicaCount(row) === 1) return;
+    const none = new Map<string, number>();
+    this.take(row, {
+      ...log,
+      offsets: { ...log.offsets, logStartOffset: none, cleanedOffset: none },
+    });
   }
 
   private take(row: PartitionRow, log: FoundLog): void {

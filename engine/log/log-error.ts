@@ -6,9 +6,10 @@ import { ReasonedError } from '../base/reasoned-error.ts';
  * - closed: the log was closed, or its topic deleted, in the meantime.
  * - gone: the segment of a read was deleted or truncated; locate the offset again.
  * - corrupt: bytes on disk are not what this process wrote.
+ * - damaged: the log lacks records that it held when it was closed.
  * - other-topic: the directory belongs to a topic with another id.
  */
-export type LogErrorReason = 'closed' | 'gone' | 'corrupt' | 'other-topic';
+export type LogErrorReason = 'closed' | 'gone' | 'corrupt' | 'damaged' | 'other-topic';
 
 export class LogError extends ReasonedError<LogErrorReason> {
   override readonly name = 'LogError';

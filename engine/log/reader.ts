@@ -96,6 +96,11 @@ export class LogReader {
       // The file may be removed by now, which is not a failure of the disk.
       if (segment.isGone) return done(new LogError('gone', `${segment.file.path} is gone`), noResult);
       if (error !== null) return done(error, noResult);
+      // Without this, a reader would ask again and again for the bytes that a truncated file no longer has.
+      if (read < length && location.positionBytes + read < segment.sizeBytes) {
+        const where = `${segment.file.path} ends at ${location.positionBytes + read} instead of ${segment.sizeBytes}`;
+        return done(new LogError('corrupt', where), noResult);
+      }
       if (read === location.lengthBytes && location.endOffset >= 0) {
         state.positions.remember(location.endOffset, segment, location.positionBytes + read);
         return done(null, { lengthBytes: read, nextOffset: location.endOffset, requiredBytes: 0 });

@@ -60,10 +60,12 @@ kafka_server_replicamanager_atminisrpartitioncount | gauge | | Partitions led by
 kafka_server_replicamanager_isrshrinks_total | counter | | Changes by which this node, as leader, removed replicas from those in sync.
 kafka_server_replicamanager_isrexpands_total | counter | | Changes by which this node, as leader, added replicas to those in sync.
 kafka_server_replicamanager_failedisrupdates_total | counter | | Changes of the replicas in sync that the controller refused.
+millrace_damaged_logs_total | counter | | Times that a log of this node was found to lack records that it had held, because its files were removed or truncated.
+millrace_refused_truncations_total | counter | | Fetches in which a leader told an in-sync follower of this node to truncate committed records. The leader has lost them.
 kafka_server_leaderreplication_byte_rate | gauge | | Bytes a second sent to throttled replicas on other nodes, over the windows of replication.quota.window.*.
 kafka_server_followerreplication_byte_rate | gauge | | Bytes a second that throttled replicas on this node copy, over the same windows.
 kafka_server_replicafetchermanager_maxlag | gauge | | Committed records missing in the partition that is furthest behind its leader, as the fetchers last heard.
-kafka_server_replicamanager_offlinereplicacount | gauge | | Replicas of this node whose log directory is offline, or whose log could not be opened.
+kafka_server_replicamanager_offlinereplicacount | gauge | | Replicas of this node whose log directory is offline, or whose log is damaged or could not be opened.
 kafka_server_kafkaserver_brokerstate | gauge | | 1 starting, 3 running, 6 leaving the cluster, 7 shutting down.
 kafka_server_kafkaserver_linux_disk_read_bytes | gauge | | Bytes that the process has had read from disks. This and the next six are from /proc/self/io (KIP-1291).
 kafka_server_kafkaserver_linux_disk_write_bytes | gauge | | Bytes that the process has had written to disks.

@@ -31,6 +31,8 @@ export const counterNames = [
   'isrShrinks',
   'isrExpands',
   'failedIsrUpdates',
+  'damagedLogs',
+  'refusedTruncations',
   'shareEvictions',
   'shareAccepts',
   'shareReleases',

@@ -2,6 +2,7 @@ import type { NodeId, PartitionRow, TopicId } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { partitionKey } from '../base/partition-key.ts';
+import { sleepLimits } from '../base/partition-limits.ts';
 import { PartitionLines } from '../base/partition-lines.ts';
 import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -9,6 +10,7 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
+import { emptyBytes } from '../protocol/types.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
 import type { CopyOutcome, FollowedLog } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
@@ -101,6 +103,7 @@ export class Fetcher {
   private requestNumber = 0;
   private inFlight: 'nothing' | 'fetch' | 'offsets' | 'copying' = 'nothing';
   private failures = 0;
+  private nextKeepAliveMs = Number.NEGATIVE_INFINITY;
   private timer: Timer | undefined;
   /** A request was answered, or has failed, since the last interruption. */
   private mayInterrupt = true;
@@ -136,6 +139,14 @@ export class Fetcher {
       if (!isHurried && this.mayInterrupt) this.interrupt();
     }
     this.pump();
+  }
+
+  /** Connects a fetcher without partitions, and keeps the leader from closing the connection as idle. */
+  keepAlive(): void {
+    const nowMs = this.options.clock.monotonicMs();
+    if (this.entries.size > 0 || this.inFlight !== 'nothing' || nowMs < this.nextKeepAliveMs) return;
+    this.nextKeepAliveMs = nowMs + sleepLimits.keepAliveMs;
+    this.send('offsets', apiKey.ApiVersions, 0, emptyBytes, this.options.settings().timeoutMs, () => this.pump());
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import type { NodeId } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
@@ -56,14 +57,28 @@ export interface FollowedLog {
   cutTo(offset: number, done: (outcome: CopyOutcome) => void): void;
 }
 
+/** What a follower knows about its leader. */
+export interface FollowedLeader {
+  readonly id: NodeId;
+  /**
+   * The leader must have every record below the follower's high watermark, because both are in the ISR. After an
+   * unclean election the ISR holds only the leader.
+   */
+  readonly mustHaveCommitted: boolean;
+}
+
 /** A partition's log while another node leads it in one epoch. Calls that come after that epoch change nothing. */
 export class FollowedPartition implements FollowedLog {
   readonly partition: Partition;
   readonly leaderEpoch: number;
   private readonly checksum: Checksum;
+  private readonly leader: FollowedLeader | undefined;
+  /** The leader lacks committed records that this replica has. */
+  hasRefusedTruncation = false;
   private hasEnded = false;
 
-  constructor(partition: Partition, leaderEpoch: number, checksum: Checksum) {
+  constructor(partition: Partition, leaderEpoch: number, checksum: Checksum, leader?: FollowedLeader) {
+    this.leader = leader;
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
     this.checksum = checksum;
@@ -165,7 +180,21 @@ export class FollowedPartition implements FollowedLog {
   }
 
   cutTo(offset: number, done: (outcome: CopyOutcome) => void): void {
-    this.change(offset, (finished) => this.partition.log.truncateTo(offset, finished), done);
+    if (this.isCurrent && this.leader?.mustHaveCommitted === true && offset < this.partition.log.highWatermark) {
+      this.refuseTruncation(offset);
+      done('later');
+    } else this.change(offset, (finished) => this.partition.log.truncateTo(offset, finished), done);
+  }
+
+  private refuseTruncation(offset: number): void {
+    const { host, log, name } = this.partition;
+    host.replication.countLoss('refusedTruncations');
+    if (this.hasRefusedTruncation) return;
+    this.hasRefusedTruncation = true;
+    host.logger.error(
+      { partition: name, leader: this.leader?.id, offset, highWatermark: log.highWatermark },
+      'the leader has lost committed records, so this replica refuses to truncate its log; stop the leader and elect this replica',
+    );
   }
 
   beginAt(offset: number, done: (outcome: CopyOutcome) => void): void {

@@ -76,6 +76,8 @@ export interface ReplicationHost {
   /** Counts what was copied from leaders. */
   countCopied(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;
+  /** Counts a log that has lost records, or a leader's demand to truncate committed records. */
+  countLoss(what: 'damagedLogs' | 'refusedTruncations'): void;
   /** For log lines that may be due for thousands of partitions at once. */
   readonly lines: PartitionLines;
 }

@@ -1,6 +1,6 @@
 import type { Disk } from '../base/disk.ts';
 import type { Random } from '../base/random.ts';
-import { deletedDirectoryName } from '../log/file-names.ts';
+import { deletedDirectoryName, futureDirectoryName } from '../log/file-names.ts';
 import type { LogDone } from '../log/log-error.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import type { ReplicaHost } from './host.ts';
@@ -21,6 +21,15 @@ export class LogRetirement {
     disk.rename(name, target, (error) => {
       if (error?.code === 'ENOENT') retired(null, null);
       else retired(error, error === null ? target : null);
+    });
+  }
+
+  /** Retires the copy of a log that was being made in another directory, and is not open. */
+  retireFuture(disk: Disk, removed: RemovedPartition, done: () => void): void {
+    const name = futureDirectoryName(removed.topic, removed.partition, removed.topicId);
+    this.retireClosed(disk, name, removed, (error, renamed) => {
+      this.retired(name, disk, error, renamed);
+      done();
     });
   }
 

@@ -5,6 +5,7 @@ import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { type PartitionRuntime, unreadable } from '../metadata/columns/partition-runtime.ts';
+import type { DamagedLogs } from './damaged-logs.ts';
 import { loadDelayState } from './delays/delay-file.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
@@ -16,6 +17,7 @@ export interface PartitionLogOpenerOptions {
   readonly environment: LogEnvironment;
   readonly host: ReplicaHost;
   readonly retirement: LogRetirement;
+  readonly damaged: DamagedLogs;
 }
 
 /** Opens the logs of partitions with what the runtime columns know about them. */
@@ -34,7 +36,7 @@ export class PartitionLogOpener {
     isClosedWell: boolean,
     opened: LogDone<PartitionLog>,
   ): void {
-    const { runtime, environment, host } = this.options;
+    const { runtime, environment, host, damaged } = this.options;
     const done: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || !(log.hadDelayFile || partition.validation.delays !== undefined)) opened(error, log);
       else this.findDelays(directory.disk, partition, log, () => opened(null, log));
@@ -58,6 +60,12 @@ export class PartitionLogOpener {
         then,
       );
     open(isFirst, (error, log) => {
+      const isKnown = error === null && !isFirst && !partition.published.isForgotten;
+      const damage = isKnown ? damaged.check(partition, log, isClosedWell) : null;
+      if (damage !== null) {
+        log.close(() => opened(damage, log));
+        return;
+      }
       if (!(error instanceof LogError) || error.reason !== 'other-topic') {
         done(error, log);
         return;
@@ -70,11 +78,27 @@ export class PartitionLogOpener {
     });
   }
 
+  /** Publishes the offsets of a log that was opened. */
+  publish(partition: Partition, log: PartitionLog, isCurrent: boolean, done: () => void): void {
+    const { row } = partition.identity;
+    const { runtime, host } = this.options;
+    const hasLostRecords = log.logEndOffset < runtime.recoveryPoint(row);
+    if (isCurrent) {
+      const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = log;
+      const logDirectory = runtime.logDirectory(row);
+      runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
+    }
+    // Records that replace durable ones are verified after a crash only if the checkpoint file says so.
+    if (hasLostRecords) host.writeCheckpoints('all', done);
+    else done();
+  }
+
   /**
    * Has another replica lead if the log cannot be opened although its directory works. A lack of descriptors passes: then
    * the next request opens the log.
    */
   failed(directory: LogDirectory, partition: Partition, error: Error): void {
+    partition.isDamaged = error instanceof LogError && error.reason === 'damaged';
     const passes = error instanceof DiskError && error.code === 'EMFILE';
     if (!passes && directory.disk.isOnline()) partition.reportLost();
   }

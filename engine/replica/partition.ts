@@ -70,7 +70,9 @@ export class Partition implements AppendTarget {
   private readonly deletions: WaitingDeletions;
   /** Monotonic, to the second: when a request last named the partition. */
   lastUsedMs = Number.NEGATIVE_INFINITY;
-  private readonly readFailures: ReadFailures;
+  private readonly readFailures = new ReadFailures(this);
+  /** Its files lack records: it is offline until it is refilled (damaged-logs.ts). */
+  isDamaged = false;
   /** Upkeep keeps the partition open since then, for producers that may send unanswered batches again. */
   keptSinceMs = Number.NEGATIVE_INFINITY;
 
@@ -78,7 +80,6 @@ export class Partition implements AppendTarget {
     this.identity = identity;
     this.published = new PublishedLog(identity.row, runtime);
     this.unreplicated = new WaitingAppends(host.clock);
-    this.readFailures = new ReadFailures(host.clock, host.logger);
     this.deletions = new WaitingDeletions(host.clock, () => this.lowWatermark);
     this.host = host;
     this.runtime = runtime;
@@ -349,7 +350,7 @@ export class Partition implements AppendTarget {
 
   /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
   readFailed(error: Error): number {
-    return this.readFailures.codeOf(error, this.name);
+    return this.readFailures.codeOf(error);
   }
 
   /** The topic's configuration changed. */

@@ -1,9 +1,7 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex, TopicRow } from '../base/brands.ts';
-import type { Disk } from '../base/disk.ts';
-import { futureDirectoryName, partitionDirectoryName } from '../log/file-names.ts';
+import { partitionDirectoryName } from '../log/file-names.ts';
 import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
-import type { PartitionLog } from '../log/partition-log.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
 import { shardOf } from '../metadata/columns/placement.ts';
@@ -12,6 +10,7 @@ import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
 import { flushAndClose, logFailed } from './close-log.ts';
+import { DamagedLogs } from './damaged-logs.ts';
 import { DirectoryChoice } from './directory-choice.ts';
 import type { PartitionSource } from './fetch-group.ts';
 import type { ReplicaHost } from './host.ts';
@@ -67,6 +66,7 @@ export class ShardReplicas implements PartitionSource {
   readonly choice: DirectoryChoice;
   readonly moves: LogMoves;
   private readonly opener: PartitionLogOpener;
+  private readonly damaged: DamagedLogs;
   /** Dropped partitions whose logs are being closed, and callbacks for when the last of them is. */
   private readonly closing = new Set<Partition>();
   private whenNoneCloses: (() => void)[] = [];
@@ -82,14 +82,16 @@ export class ShardReplicas implements PartitionSource {
     const { nodeId, metadata, directories, host, environment } = options;
     this.choice = new DirectoryChoice({ nodeId, metadata, directories, isCordoned: (root) => host.isCordoned(root) });
     const { runtime } = metadata;
-    this.opener = new PartitionLogOpener({ runtime, environment, host, retirement: this.retirement });
+    const { retirement } = this;
+    this.damaged = new DamagedLogs({ nodeId, metadata, host, retirement });
+    this.opener = new PartitionLogOpener({ runtime, environment, host, retirement, damaged: this.damaged });
     this.moves = new LogMoves({
       host,
       environment,
       runtime,
       directories,
       names: this.names,
-      retirement: this.retirement,
+      retirement,
       isCurrent: (partition) => this.partitions.get(partition.identity.row) === partition,
       isAssigned: (row, directory) => !host.moves.areDirectoriesAssigned() || this.choice.assigned(row) === directory,
     });
@@ -224,10 +226,25 @@ export class ShardReplicas implements PartitionSource {
   update(row: PartitionRow, isFirstLook = false): void {
     this.moves.imageChanged(row);
     this.sleepers?.imageChanged(row);
+    this.refillIfDamaged(row);
     const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isFirstLook));
     const partition = this.partitions.get(row) ?? (isWanted() ? this.openForReplicas(row) : undefined);
     // Read all at once, because the row may already be written for the next image.
     if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.termOf(row));
+  }
+
+  private refillIfDamaged(row: PartitionRow): void {
+    const partition = this.partitions.get(row);
+    if (partition?.isDamaged !== true || this.isClosing || !this.damaged.mayRefill(row)) return;
+    const { disk } = this.options.directories[partition.logDirectory];
+    this.partitions.delete(row);
+    this.options.followers?.remove(row);
+    this.closeLog(
+      partition,
+      () => {},
+      (release) => this.damaged.setAside(partition, disk, release),
+    );
+    this.wake(row);
   }
 
   /** Opens a replica, and has it fetch if it is a follower. An open one begins to lead only by `update`. */
@@ -293,7 +310,8 @@ export class ShardReplicas implements PartitionSource {
     return true;
   }
 
-  private closeLog(partition: Partition, done: () => void): void {
+  /** `afterwards` runs before the log can be opened again. */
+  private closeLog(partition: Partition, done: () => void, afterwards = (release: () => void) => release()): void {
     this.closing.add(partition);
     this.names.run(partition.name, (release) => {
       flushAndClose(partition, this.moves, (failed) => {
@@ -302,10 +320,12 @@ export class ShardReplicas implements PartitionSource {
         const directory = this.options.directories[partition.logDirectory];
         const isOwn = !partition.published.isForgotten;
         if (!failed && isOwn && partition.hasLog && directory?.isClean === false) this.closedHere.add(row);
-        release();
-        this.closing.delete(partition);
-        if (this.closing.size === 0) for (const waiting of this.whenNoneCloses.splice(0)) waiting();
-        done();
+        afterwards(() => {
+          release();
+          this.closing.delete(partition);
+          if (this.closing.size === 0) for (const waiting of this.whenNoneCloses.splice(0)) waiting();
+          done();
+        });
       });
     });
   }
@@ -338,30 +358,15 @@ export class ShardReplicas implements PartitionSource {
         this.retirement.retired(name, disk, error, renamed);
         release();
       };
-      this.retireFuture(partition, futureDirectory?.disk, removed, () => {
+      const retire = (): void => {
         if (partition?.hasLog === true) partition.log.retire(this.retirement.randomHex(), retired);
         else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
         else release();
-      });
+      };
+      if (partition !== undefined && this.moves.directoryOf(partition) >= 0) this.moves.cancel(partition, retire);
+      else if (futureDirectory === undefined) retire();
+      else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
     });
-  }
-
-  /** Retires the copy of the log that was being made in another directory. */
-  private retireFuture(
-    partition: Partition | undefined,
-    disk: Disk | undefined,
-    removed: RemovedPartition,
-    done: () => void,
-  ): void {
-    if (partition !== undefined && this.moves.directoryOf(partition) >= 0) this.moves.cancel(partition, done);
-    else if (disk === undefined) done();
-    else {
-      const name = futureDirectoryName(removed.topic, removed.partition, removed.topicId);
-      this.retirement.retireClosed(disk, name, removed, (error, renamed) => {
-        this.retirement.retired(name, disk, error, renamed);
-        done();
-      });
-    }
   }
 
   /**
@@ -455,31 +460,12 @@ export class ShardReplicas implements PartitionSource {
         release();
         return;
       }
-      this.publish(partition, log, () => {
+      this.opener.publish(partition, log, this.partitions.get(row) === partition, () => {
         partition.opened(log, 0, directory.disk);
         if (this.isClosing) release();
         else this.moves.resume(partition, isClosedHere, release);
       });
     });
-  }
-
-  private publish(partition: Partition, log: PartitionLog, done: () => void): void {
-    const { row } = partition.identity;
-    const { runtime } = this.options.metadata;
-    const hasLostRecords = log.logEndOffset < runtime.recoveryPoint(row);
-    if (this.partitions.get(row) === partition) {
-      runtime.open(row, {
-        logDirectory: runtime.logDirectory(row),
-        logStartOffset: log.logStartOffset,
-        logEndOffset: log.logEndOffset,
-        highWatermark: log.highWatermark,
-        recoveryPoint: log.recoveryPoint,
-        sizeBytes: log.sizeBytes,
-      });
-    }
-    // Records that replace durable ones are verified after a crash only if the checkpoint file says so.
-    if (hasLostRecords) this.options.host.writeCheckpoints('all', done);
-    else done();
   }
 
   private notOpened(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
@@ -495,5 +481,6 @@ export class ShardReplicas implements PartitionSource {
       this.opener.failed(directory, partition, error);
     }
     partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
+    this.refillIfDamaged(row);
   }
 }

@@ -1,5 +1,7 @@
 /** Three nodes in processes of their own, with partitions that fall asleep after a moment. */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { isTopicMade, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
@@ -16,7 +18,7 @@ async function isAllClosed(port: number): Promise<boolean> {
   return shards.length > 0 && shards.every(({ value }) => value === 0);
 }
 
-test('partitions sleep on all replicas, keep their records when a leader is killed, and wake with the next', async (t) => {
+test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake with the next', async (t) => {
   const places = await freePlaces(3);
   const ports = await freePorts(3);
   const nodes = places.map((place, at) => {
@@ -51,6 +53,13 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
   await nodes[0]!.start();
   await untilAsleep();
   await produce();
+  await untilAsleep();
+  const damaged = (await viewTopic(nodes, topic))[0]!.leader - 1;
+  rmSync(join(nodes[damaged]!.directory, `${topic}-0`), { recursive: true });
+  await produce();
+  await untilAsleep();
+  const { samples } = await scrape(ports[damaged]!);
+  assert.equal(samples.find(({ name }) => name === 'millrace_damaged_logs_total')?.value, 1);
   for (const [partition, { acknowledged }] of producers.entries()) {
     const { leader } = (await viewTopic(nodes, topic))[partition]!;
     const values = (await readAll(places[leader - 1]!.port, topic, partition)).map(String);

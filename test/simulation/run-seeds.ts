@@ -1,5 +1,6 @@
 import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
+import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
@@ -14,7 +15,7 @@ const seedsThatShowAll = 100;
 /** Each kind has its own runs for the same seeds. */
 export type SeedKind = Pick<
   SimulationOptions,
-  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier' | 'withHosts'
+  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier' | 'withHosts' | 'withDamage'
 >;
 
 export interface SeedsResult {
@@ -67,7 +68,9 @@ function namesToBeSeen({
   withShares,
   withTier,
   withHosts,
+  withDamage,
 }: SeedKind): string[] {
+  if (withDamage === true) return [...damagePaths];
   if (withHosts === true) return [...hostPaths];
   if (withTier === true) return [...tierPaths];
   if (withShares === true) return [...sharePaths];
@@ -97,6 +100,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

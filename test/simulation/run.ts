@@ -12,6 +12,7 @@ import type { SimulationResult } from './simulate.ts';
  * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
  * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
  * With `--hosts`, alone or beside `--data`, nodes watch each other's hosts, and these vanish or only seem to.
+ * With `--damage`, alone or beside `--groups` or `--transactions`, the files of one replica are removed or truncated.
  * With `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails.
  */
 const { values } = parseArgs({
@@ -27,6 +28,7 @@ const { values } = parseArgs({
     data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
     shares: { type: 'boolean', default: false },
+    damage: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
@@ -59,7 +61,7 @@ async function shrunk(result: SimulationResult): Promise<void> {
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData = values.data || values.groups || values.delays || values.shares || values.tiered;
+const withData = values.data || values.groups || values.delays || values.shares || values.tiered || values.damage;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
@@ -71,6 +73,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withShares: values.shares,
   withTier: values.tiered,
   withHosts: values.hosts,
+  withDamage: values.damage,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

@@ -12,10 +12,12 @@ import {
   firstStreamsSeed,
   isSleepy,
   type Setup,
+  withDamage,
   withTiering,
 } from './cluster/setup.ts';
 import { Course } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
+import { Damage } from './faults/damage.ts';
 import { beginFault } from './faults/kinds.ts';
 import { drawPlan, type Fault } from './faults/plan.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
@@ -73,6 +75,8 @@ export interface SimulationOptions {
   readonly withTier?: boolean;
   /** Alone or with `withData`: nodes watch each other's hosts, and these vanish or only seem to. */
   readonly withHosts?: boolean;
+  /** With `withData`, alone or with transactions: the files of replicas are removed or truncated. */
+  readonly withDamage?: boolean;
 }
 
 export interface SimulationResult {
@@ -83,6 +87,7 @@ export interface SimulationResult {
   readonly withShares: boolean;
   readonly withTier: boolean;
   readonly withHosts: boolean;
+  readonly withDamage: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -134,6 +139,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withShares: options.withShares === true,
     withTier: options.withTier === true,
     withHosts: options.withHosts === true,
+    withDamage: options.withDamage === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -172,12 +178,14 @@ class Simulation {
   constructor(world: World, options: SimulationOptions) {
     this.#world = world;
     this.#options = options;
-    const drawn = setupFrom(world.chance(), options);
+    const plain = setupFrom(world.chance(), options);
+    const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
     const setup = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     this.plan = setup.hosts?.hasEpisodes === true ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
     if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
+    if (setup.hasDamage === true) world.damage = new Damage(this.cluster, world.chance());
     this.#client = new AdminClient(this.cluster);
     this.#changes = new TopicChanges(this.cluster, this.#client, world.chance());
     this.cluster.nudge = () => this.#changes.act();
@@ -205,6 +213,7 @@ class Simulation {
     cluster.start();
     this.#schedulePlan();
     this.#world.hosts?.start();
+    this.#world.damage?.start();
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();
@@ -218,6 +227,7 @@ class Simulation {
     trace.note('calm from here on');
     this.#world.isCalm = true;
     cluster.heal();
+    await this.#world.damage?.repair(look);
     this.#groups.calm();
     this.#transactions.calm();
     const endMs = scheduler.nowMs + healingMs;

@@ -2,12 +2,14 @@ import type { DirectoryId, NodeId, Offset, PartitionRow, TopicId } from '../../b
 import type { Clock, Timer } from '../../base/clock.ts';
 import { directoryAssignmentLimits as limits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
-import { assignedDirectory, isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
+import { areOtherReplicasLost, assignedDirectory, isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import { unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { noLeader } from '../../metadata/image/partition-state.ts';
 import { errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
+import { encodeAssignReplicasToDirsRequest } from '../../protocol/generated/assign-replicas-to-dirs-request.js';
+import { decodeAssignReplicasToDirsResponse } from '../../protocol/generated/assign-replicas-to-dirs-response.js';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { directoryId } from '../../protocol/uuid.ts';
@@ -25,7 +27,6 @@ export interface DirectoryAssignmentsOptions {
   areAssigned(): boolean;
   /** Sends a request of this broker's own to the active controller. Null: no controller answered. */
   send(apiKey: number, version: number, body: Uint8Array, answered: (body: Uint8Array | null) => void): void;
-  failed(error: unknown): void;
 }
 
 const version = 0;
@@ -140,46 +141,40 @@ export class DirectoryAssignments {
 
   /** The new directory of a replica whose directory is gone, for a partition without a leader. */
   private successor(row: PartitionRow): DirectoryId | undefined {
-    const { metadata, directoryIds } = this.options;
+    const { metadata, nodeId, directoryIds } = this.options;
     const { partitions, runtime } = metadata;
-    if (partitions.replicas(row).length > 1) return runtime.logEndOffset(row) > 0 ? this.placeOf(row) : undefined;
-    // This is the only replica, so no other one has records: it starts again with an empty log.
+    if (!areOtherReplicasLost(partitions, row, nodeId))
+      return runtime.logEndOffset(row) > 0 ? this.placeOf(row) : undefined;
+    // No other replica has the records, so this one starts again with what it has.
     return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.placeOf(row);
   }
 
   private tell(found: Assignments): void {
-    const { nodeId, brokerEpoch, send, logger, failed } = this.options;
-    Promise.all([
-      import('../../protocol/generated/assign-replicas-to-dirs-request.js'),
-      import('../../protocol/generated/assign-replicas-to-dirs-response.js'),
-    ]).then(([requests, responses]) => {
-      const directories = [...found].map(([id, topics]) => ({
-        id,
-        topics: [...topics].map(([topicId, indexes]) => ({
-          topicId,
-          partitions: indexes.map((partitionIndex) => ({ partitionIndex })),
-        })),
-      }));
-      const request = { brokerId: nodeId, brokerEpoch: BigInt(brokerEpoch()), directories };
-      const writer = new Writer();
-      requests.encodeAssignReplicasToDirsRequest(writer, request, version);
-      send(apiKey.AssignReplicasToDirs, version, writer.toBytes(), (body) => {
-        const code = codeOf(body, responses);
-        if (code !== 0)
-          logger.info(
-            { error: code },
-            'the controller did not accept the directories of replicas; they are reported again',
-          );
-        this.later();
-      });
-    }, failed);
+    const { nodeId, brokerEpoch, send, logger } = this.options;
+    const directories = [...found].map(([id, topics]) => ({
+      id,
+      topics: [...topics].map(([topicId, indexes]) => ({
+        topicId,
+        partitions: indexes.map((partitionIndex) => ({ partitionIndex })),
+      })),
+    }));
+    const request = { brokerId: nodeId, brokerEpoch: BigInt(brokerEpoch()), directories };
+    const writer = new Writer();
+    encodeAssignReplicasToDirsRequest(writer, request, version);
+    send(apiKey.AssignReplicasToDirs, version, writer.toBytes(), (body) => {
+      const code = codeOf(body);
+      if (code !== 0)
+        logger.info(
+          { error: code },
+          'the controller did not accept the directories of replicas; they are reported again',
+        );
+      this.later();
+    });
   }
 }
 
-type Responses = typeof import('../../protocol/generated/assign-replicas-to-dirs-response.js');
-
 /** 0, or the reason why the request was not accepted as a whole. */
-function codeOf(body: Uint8Array | null, { decodeAssignReplicasToDirsResponse }: Responses): string | 0 {
+function codeOf(body: Uint8Array | null): string | 0 {
   if (body === null) return 'unanswered';
   try {
     const { errorCode: code } = decodeAssignReplicasToDirsResponse(new Reader(body), version);

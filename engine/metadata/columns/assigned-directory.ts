@@ -60,3 +60,9 @@ export function isDirectoryGone(
   if (assigned === undefined || assigned === directoryId.unassigned || assigned === directoryId.migrating) return false;
   return !ids.includes(assigned);
 }
+
+/** Whether every replica on another node has been reported as lost; true if there is none. */
+export function areOtherReplicasLost(partitions: PartitionTable, row: PartitionRow, node: NodeId): boolean {
+  const directories = partitions.directories(row);
+  return partitions.replicas(row).every((id, index) => id === node || directories[index] === directoryId.lost);
+}

@@ -82,6 +82,11 @@ export class SleepingFollowers {
     return this.leaders.get(leader)?.listener.state === 'listening';
   }
 
+  /** The leaders that may wake a partition of this shard at any time. */
+  callingLeaders(): NodeId[] {
+    return [...this.leaders.keys()].filter((leader) => this.isListeningTo(leader));
+  }
+
   endTurn(row: PartitionRow): void {
     this.opening.end(row);
     if (this.opening.canBegin) this.plan();

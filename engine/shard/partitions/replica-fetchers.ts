@@ -43,6 +43,8 @@ export class ReplicaFetchers implements Followers {
   private readonly places = new FetcherPlaces();
   private readonly following = new Map<PartitionRow, Following>();
   private readonly changed = new Set<string>();
+  /** Fetchers that stay connected while they have no partitions. */
+  private kept = new Set<string>();
   private isPokePlanned = false;
   private isClosed = false;
 
@@ -67,12 +69,16 @@ export class ReplicaFetchers implements Followers {
     const { leaderEpoch } = partition;
     const known = this.following.get(row);
     const index = partition.identity.partition % this.options.fetchersPerLeader();
-    const group = leader < 0 ? undefined : `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}`;
+    const group = leader < 0 ? undefined : groupOf(leader, index, isInIsr);
     const isSame = known?.log.partition === partition && known.log.leaderEpoch === leaderEpoch && known.group === group;
     if (isSame || this.isClosed) return;
     this.remove(row);
     const place = group === undefined ? -1 : this.places.take(group);
-    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum);
+    // A leader that has lost records soon removes its followers from the ISR, which must not end their refusal.
+    const hasRefused = known?.leader === leader && known.log.hasRefusedTruncation;
+    const mustHaveCommitted = isInIsr || hasRefused;
+    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum, { id: leader, mustHaveCommitted });
+    log.hasRefusedTruncation = hasRefused;
     const following = { leader, isInIsr, log, group, place };
     this.following.set(row, following);
     if (group === undefined) return;
@@ -93,6 +99,24 @@ export class ReplicaFetchers implements Followers {
       if (this.following.get(partition.identity.row) === following) this.follow(partition, leader, isInIsr);
       yield;
     }
+  }
+
+  /**
+   * Keeps the first fetchers connected to leaders whose partitions sleep, so that waking one needs no new connection:
+   * the leader may refuse it, for example at `max.connections`. To be called about once a second.
+   */
+  keepConnectedTo(leaders: readonly NodeId[]): void {
+    if (this.isClosed) return;
+    const before = this.kept;
+    this.kept = new Set();
+    for (const leader of leaders) {
+      for (let index = 0; index < this.options.fetchersPerLeader(); index++) {
+        const key = `${groupOf(leader, index, true)}/0`;
+        this.kept.add(key);
+        this.fetcherOf(key, leader).keepAlive();
+      }
+    }
+    for (const key of before) if (!this.kept.has(key)) this.poke(key);
   }
 
   remove(row: PartitionRow): void {
@@ -131,7 +155,7 @@ export class ReplicaFetchers implements Followers {
   private pokeOne(key: string): void {
     const fetcher = this.fetchers.get(key);
     if (fetcher === undefined) return;
-    if (fetcher.size > 0) {
+    if (fetcher.size > 0 || this.kept.has(key)) {
       fetcher.changed();
       return;
     }
@@ -159,4 +183,8 @@ export class ReplicaFetchers implements Followers {
     this.fetchers.set(key, made);
     return made;
   }
+}
+
+function groupOf(leader: NodeId, index: number, isInIsr: boolean): string {
+  return `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}`;
 }

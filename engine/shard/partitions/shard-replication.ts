@@ -109,6 +109,7 @@ export class ShardReplication {
       alterPartition: (current, done) => changes.ask(current, done),
       countCopied: (bytes) => metrics.add('copiedBytes', bytes),
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
+      countLoss: (what) => metrics.add(what, 1),
       lines: new PartitionLines(logger, clock),
     };
     if (connect === undefined) return;
@@ -138,6 +139,7 @@ export class ShardReplication {
   /** Lets idle partitions sleep, and removes replicas from ISRs that have been behind for too long. */
   tick(replicas: ShardReplicas, slices: Slices): void {
     replicas.sleepers?.tick();
+    this.fetchers?.keepConnectedTo(replicas.sleepers?.followers.callingLeaders() ?? []);
     const nowMs = this.clock.monotonicMs();
     if (nowMs < this.nextShrinkMs) return;
     this.nextShrinkMs = nowMs + this.config.number('replica.lag.time.max.ms') / 2;

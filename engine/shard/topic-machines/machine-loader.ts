@@ -21,11 +21,12 @@ import {
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import { controlRecordType, readControlRecordType } from '../../protocol/records/control-records.ts';
-import { isOldBatch } from '../../protocol/records/old-batches.ts';
+import { isIntactStoredBatch, isOldBatch } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
 import type { Partition } from '../../replica/partition.ts';
+import type { Watch } from '../../replica/watches.ts';
 import type { MachineKind } from './machine-kind.ts';
 
 export interface MachineLoaderOptions<
@@ -69,6 +70,8 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   /** Monotonic: the end of the wait for the high watermark. */
   private waitsUntilMs = 0;
   private isStopped = false;
+  /** Upkeep does not close a partition that is watched, however long the load takes. */
+  private watch: Watch | undefined;
   private readonly cursor = new RecordCursor();
 
   constructor(
@@ -82,6 +85,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   start(): void {
+    this.watch = this.partition.watches.begin(() => {});
     this.partition.whenOpen(() => {
       if (!this.canContinue()) return;
       const { log } = this.partition;
@@ -95,6 +99,8 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   /** After this `done` is not called. */
   stop(): void {
     this.isStopped = true;
+    this.watch?.end();
+    this.watch = undefined;
   }
 
   private canContinue(): boolean {
@@ -107,7 +113,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
 
   private finish(error: Error | null): void {
     if (this.isStopped) return;
-    this.isStopped = true;
+    this.stop();
     this.done(error);
   }
 
@@ -163,11 +169,21 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
       if (this.isStopped) return;
       if (error !== null) this.failed(log, error);
       else if (result.lengthBytes > 0) {
-        this.run(this.replay(target.subarray(0, result.lengthBytes)), result.nextOffset);
+        const bytes = target.subarray(0, result.lengthBytes);
+        if (this.mayReplay(bytes)) this.run(this.replay(bytes), result.nextOffset);
+        else this.failed(log, new LogError('corrupt', `a batch at or after offset ${this.offset} fails its checksum`));
       } else if (result.requiredBytes > location.lengthBytes) {
         this.readLocated({ ...location, lengthBytes: result.requiredBytes, endOffset: -1 }, endOffset);
       } else this.skipTo(endOffset);
     });
+  }
+
+  /** Skipping a damaged batch would lose state that another replica has. Without one, the rest is better than nothing. */
+  private mayReplay(bytes: Uint8Array): boolean {
+    if (!this.partition.hasOtherReplicas) return true;
+    const walk = walkStored(bytes);
+    while (walk.next()) if (!isIntactStoredBatch(bytes, walk.at, this.options.checksum)) return false;
+    return true;
   }
 
   private skipTo(offset: number): void {

@@ -16,6 +16,7 @@ export const lonelyReplication: ReplicationHost = {
   alterPartition: () => assert.fail('the only replica is always in sync'),
   countCopied: () => {},
   countIsrChange: () => {},
+  countLoss: () => {},
   lines: new PartitionLines(new MemoryLogger(), new SteppedClock()),
 };
 

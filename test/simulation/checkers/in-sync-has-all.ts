@@ -13,6 +13,7 @@ export function checkInSync(cluster: Cluster, index: number, endOffset: number):
   for (const id of state.isr) {
     const { data, broker } = cluster.node(id);
     if (id === state.leader || data === null || (broker?.registration.epoch ?? -1) < 0) continue;
+    if (cluster.world.damage?.wasDamaged(id, `${dataTopic}-${index}`) === true) continue;
     const row = data.rowOf(dataTopic, index);
     if (row >= 0 && data.columns.runtime.sizeBytes(row) === unknownSize) continue;
     const end = row < 0 ? 0 : data.columns.runtime.logEndOffset(row);

@@ -246,6 +246,13 @@ export class SimulatedNode {
       connect: (host, port, events, connected) =>
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
       forward: (message, answered) => wire.toController.forward(message, answered),
+      reporter:
+        this.#setup.hasDamage === true
+          ? {
+              brokerEpoch: () => this.broker?.registration.epoch ?? -1,
+              send: (...request) => wire.toController.sendOwn(...request),
+            }
+          : undefined,
       published: (offset) => {
         quorum.controller.published(offset);
         wire.toController.published(offset);

@@ -50,6 +50,8 @@ export interface Setup {
     readonly sessionTimeoutMs: number;
     readonly heartbeatIntervalMs: number;
   };
+  /** The files of one replica at a time are removed or truncated (../faults/damage.ts). */
+  readonly hasDamage?: boolean;
   /** Of the brokers. */
   readonly properties: ReadonlyMap<string, string>;
 }
@@ -115,6 +117,19 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
 }
 
 const idleKey = 'millrace.partition.idle.ms';
+
+/** Most of these runs let partitions sleep, and move leaders seldom enough for that. */
+export function withDamage(setup: Setup, random: SeededRandom): Setup {
+  if (random.oneIn(4) || setup.transactions > 0) return { ...setup, hasDamage: true };
+  const properties = new Map([...setup.properties, [idleKey, String(100 + random.below(200))]]);
+  return {
+    ...setup,
+    hasDamage: true,
+    properties,
+    moveLeadersEveryMs: setup.moveLeadersEveryMs * 6,
+    faultsMs: setup.faultsMs + 4_000,
+  };
+}
 
 /** Whether partitions with records fall asleep within a run. Those without always sleep. */
 export function isSleepy({ properties }: Setup): boolean {

@@ -4,6 +4,10 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
 import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
+import {
+  DirectoryAssignments,
+  type DirectoryAssignmentsOptions,
+} from '../../../engine/controller-access/channel/directory-assignments.ts';
 import { LogCheckpoints } from '../../../engine/coordinator/log-checkpoints.ts';
 import type { NodeDirectory } from '../../../engine/coordinator/log-directories.ts';
 import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
@@ -24,7 +28,7 @@ import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';
 import { installWaits } from '../world/waits.ts';
 import type { QuorumPart } from './quorum-part.ts';
-import { clusterId } from './setup.ts';
+import { clusterId, directoryIdOf } from './setup.ts';
 
 installWaits();
 
@@ -47,6 +51,8 @@ export interface ShardEnvironment {
   /** A request that the shard passes on to the active controller. */
   forward(message: ForwardMessage, answered: (body: Uint8Array | null) => void): void;
   published(offset: number): void;
+  /** Only where logs are damaged does the broker report directories to the controller. */
+  readonly reporter: Pick<DirectoryAssignmentsOptions, 'brokerEpoch' | 'send'> | undefined;
   failed(error: unknown): void;
 }
 
@@ -95,7 +101,14 @@ export class ShardPart {
       randomHex: hex,
     });
     await finder.find();
-    this.shard.recover();
+    const { reporter } = this.#environment;
+    if (reporter === undefined) this.shard.recover();
+    else {
+      const directoryIds = [directoryIdOf(nodeId)];
+      const options = { nodeId, metadata: this.columns, clock, logger, directoryIds, areAssigned: () => true };
+      new DirectoryAssignments({ ...options, ...reporter }).start();
+      this.shard.recover(directoryIds);
+    }
     await finder.removeDeleted();
     const tick = (): void => {
       this.shard.tick();

@@ -15,7 +15,7 @@ export interface Fault {
 export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   // Each run knows some kinds only: rare combinations of few come up as well as all at once.
   const drawn = faultKinds.filter(() => random.oneIn(2));
-  const kinds = setup.dataPartitions > 0 ? boundedLoss(drawn) : drawn;
+  const kinds = setup.dataPartitions > 0 ? boundedLoss(drawn, setup) : drawn;
   if (kinds.length === 0) return [];
   const meanGapMs = 300 + random.below(2_000);
   const faults: Fault[] = [];
@@ -37,6 +37,7 @@ const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'
  * Records are acknowledged from memory. With min.insync.replicas=2 one replica may lose its memory at a time, as long as
  * no other goes meanwhile (KIP-966): more than that may lose records, and would prove nothing.
  */
-function boundedLoss(kinds: readonly FaultKind[]): readonly FaultKind[] {
+function boundedLoss(kinds: readonly FaultKind[], { hasDamage }: Setup): readonly FaultKind[] {
+  if (hasDamage === true) return kinds.filter((kind) => kind !== 'power cut' && !endings.includes(kind));
   return kinds.includes('power cut') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
 }

@@ -42,7 +42,9 @@ export function kindOf({
   withShares,
   withTier,
   withHosts,
+  withDamage,
 }: Mutation): string[] {
+  if (withDamage === true) return ['--damage'];
   if (withHosts === true) return ['--hosts'];
   if (withTier === true) return withTransactions === true ? ['--tiered', '--transactions'] : ['--tiered'];
   if (withShares === true) return ['--shares'];

@@ -1,3 +1,4 @@
+import { damageMutations } from '../faults/damage-mutations.ts';
 import { hostMutations } from '../hosts/mutations.ts';
 
 /** A deliberate fault in the code: text of a module that is replaced when the module is loaded. */
@@ -22,6 +23,8 @@ export interface Mutation {
   readonly withTier?: boolean;
   /** Uses seeds in which hosts vanish. */
   readonly withHosts?: boolean;
+  /** Uses seeds in which the files of replicas are damaged. */
+  readonly withDamage?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -490,4 +493,5 @@ export const mutations: readonly Mutation[] = [
     withTier: true,
   },
   ...hostMutations,
+  ...damageMutations,
 ];

@@ -2,7 +2,7 @@ import type { Disk } from '../../../engine/base/disk.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { RotDisk } from '../../support/worlds/rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
-import { SimulatedStore } from '../../support/worlds/simulated-store.ts';
+import { SimulatedStore, type StoreStep } from '../../support/worlds/simulated-store.ts';
 import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';
 
@@ -12,6 +12,8 @@ export interface DiskProfile {
   /** What an operation on a replica's log takes besides until `heal`, at most; one in twenty up to twenty times that. */
   readonly replicaMs: number;
 }
+
+type DiskFault = 'disk full' | 'disk error' | 'bit flip' | 'damaged file';
 
 /** A node checks each batch of the metadata log that it reads or receives. */
 function isChecked(path: string): boolean {
@@ -35,7 +37,7 @@ export class MachineDisk {
   readonly #random: SeededRandom;
   readonly #profile: DiskProfile;
   readonly #root: string;
-  readonly #hit: (what: 'disk full' | 'disk error' | 'bit flip') => void;
+  readonly #hit: (what: DiskFault) => void;
   #store = new SimulatedStore({ files: {}, directories: [] });
   #inUse: SimulatedDisk | null = null;
 
@@ -44,7 +46,7 @@ export class MachineDisk {
     scheduler: Scheduler,
     random: SeededRandom,
     profile: DiskProfile,
-    hit: (what: 'disk full' | 'disk error' | 'bit flip') => void,
+    hit: (what: DiskFault) => void,
   ) {
     this.#root = root;
     this.#scheduler = scheduler;
@@ -79,9 +81,18 @@ export class MachineDisk {
     return pending.some(({ kind, path }) => kind === 'data' && isChecked(path));
   }
 
-  /** Every file as seen now. */
-  contents(): Readonly<Record<string, Uint8Array>> {
-    return this.#store.image().files;
+  /** Every file as seen now, or those of one directory. */
+  contents(directory?: string): Readonly<Record<string, Uint8Array>> {
+    if (directory === undefined) return this.#store.image().files;
+    if (this.#store.get(directory) === undefined) return {};
+    const paths = this.#store.children(directory).map((name) => `${directory}/${name}`);
+    return Object.fromEntries(paths.map((path) => [path, this.#store.file('read', path).content.copy()]));
+  }
+
+  /** Another program changes a file, whether a broker runs or not. */
+  damage(step: StoreStep): void {
+    this.#store.apply(step);
+    this.#hit('damaged file');
   }
 
   /** What was not durable is lost by chance, and writes are torn. @returns how many changes were lost or in doubt. */

@@ -1,10 +1,13 @@
 import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
+import { LogError } from '../../../engine/log/log-error.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { Checkers } from '../checkers/all.ts';
+import { InvariantViolated } from '../checkers/checker.ts';
 import { LeaderWatch } from '../cluster/leader-watch.ts';
 import { PartitionWatch } from '../cluster/partition-watch.ts';
 import { Coverage } from '../coverage.ts';
+import type { Damage } from '../faults/damage.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import { dataTopic } from '../workload/records.ts';
@@ -29,6 +32,7 @@ export class World {
   tier: TierWorld | undefined;
   /** Only in runs in which nodes watch each other's hosts. */
   hosts: Hosts | undefined;
+  damage: Damage | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -65,6 +69,9 @@ const pathsByMessage: Readonly<Record<string, string>> = {
   'groups are loaded': 'a coordinator has read its groups',
   'a member gave no sign of life': 'a member times out',
   'a log was cleaned': 'offsets are compacted',
+  'the log of a leader is damaged; a replica that is in sync takes over': 'damage is found when a log is read',
+  'a damaged replica is refilled from its leader; remove the stray log when it is in sync':
+    'a damaged replica is refilled',
 };
 
 class TracingLogger extends MemoryLogger {
@@ -84,18 +91,32 @@ class TracingLogger extends MemoryLogger {
   }
 
   override info(_fields: object, message: string): void {
-    const path = pathsByMessage[message];
-    if (path !== undefined) this.#world.coverage.count(path);
+    this.#count(message);
     this.#trace.note(`${this.#nodeId}: ${message}`);
   }
 
   override warn(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields)}`);
+    this.#count(message);
     if (message === 'fencing a broker')
       this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
   }
 
   override error(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${'error' in fields ? String(fields.error) : ''}`);
+    this.#count(message);
+    const isFound = 'err' in fields && fields.err instanceof LogError && fields.err.reason === 'damaged';
+    if (isFound) this.#world.coverage.count('damage is found when a log is opened');
+    if ((isFound || message.includes('is damaged')) && this.#world.damage === undefined) {
+      this.#world.fail(new InvariantViolated('intact logs are not taken for damaged', JSON.stringify(fields)));
+    }
+    if (message.includes('refuses to truncate')) {
+      this.#world.fail(new InvariantViolated('a leader has what is committed', JSON.stringify(fields)));
+    }
+  }
+
+  #count(message: string): void {
+    const path = pathsByMessage[message];
+    if (path !== undefined) this.#world.coverage.count(path);
   }
 }

@@ -8,6 +8,7 @@ import { decodeListOffsetsResponse } from '../../../engine/protocol/generated/li
 import { encodeProduceRequest } from '../../../engine/protocol/generated/produce-request.js';
 import { decodeProduceResponse } from '../../../engine/protocol/generated/produce-response.js';
 import { Reader } from '../../../engine/protocol/reader.ts';
+import { directoryId } from '../../../engine/protocol/uuid.ts';
 import { Writer } from '../../../engine/protocol/writer.ts';
 import { RpcClient } from '../../../engine/rpc/rpc-client.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
@@ -103,7 +104,7 @@ export class ReplicaCluster {
         lastKnownElr: [],
         removingReplicas: [],
         addingReplicas: [],
-        directories: replicas.map(() => 'AAAAAAAAAAAAAAAAAAAAAg'),
+        directories: replicas.map(() => directoryId.migrating),
       };
     });
     cluster.controller.topics.push({ name: clusterTopic, id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: states });

@@ -41,7 +41,6 @@ class Fixture {
       assert.deepEqual([key, version], [apiKey.AssignReplicasToDirs, 0]);
       this.asked.push({ request: decodeAssignReplicasToDirsRequest(new Reader(body), 0), answer });
     },
-    failed: (error) => this.failures.push(error),
   });
 
   async pass(): Promise<void> {

@@ -223,3 +223,14 @@ test('a consumer is sent to the sleeping follower in its rack, and gets old and 
   await pass(cluster, 200);
   assert.equal((await cluster.fetchAndWait(3, 0, 2, 'rack-3')).highWatermark, 3n);
 });
+
+test('a sleeping partition wakes although its leader accepts no new connection', async (t) => {
+  const cluster = await start(shortIdle, 4);
+  await produce(cluster, 1);
+  await untilAsleep(cluster);
+  await pass(cluster, 1_000);
+  const connects = t.mock.method(cluster.network, 'connect');
+  // The second partition has never had a record.
+  for (const index of [0, 3]) await produce(cluster, 1, 1, index);
+  assert.equal(connects.mock.callCount(), 0);
+});

@@ -77,3 +77,17 @@ test('a partition that could not be read is read later, even if nobody asks', as
   assert.equal(loads(), 1);
   assert.deepEqual(await fetched(), ['kept']);
 });
+
+test('a partition is not closed as idle while it is loaded', async () => {
+  const { group, owner, row, log, fetched } = await withOffset();
+  const { replicas } = group.shards[owner]!;
+  const readInto = log.readInto.bind(log);
+  const wasIdle: boolean[] = [];
+  const watched: typeof log.readInto = (location, target, done) => {
+    wasIdle.push(replicas.peek(row)!.isIdle);
+    readInto(location, target, done);
+  };
+  mock.method(log, 'readInto', watched, { times: 1 });
+  await readAgain(group, owner, row);
+  assert.deepEqual([wasIdle, await fetched(), replicas.peek(row)!.isIdle], [[false], ['kept'], true]);
+});

@@ -1,0 +1,102 @@
+/**
+ * Replicas whose files lack records that they once held: a directory or segment was removed, or a file was truncated.
+ *
+ *     intact --(found short)--> offline --(another broker leads, and the ISR is without it)--> set aside --> intact
+ *
+ * An offline replica neither leads nor fetches, and is reported to the controller as lost. Its row keeps the offsets
+ * from before the damage, so a restart finds the damage again. No file is deleted: the damaged log is renamed to
+ * `-stray`, and the replica is refilled from its leader.
+ */
+import { assert } from '../base/assert.ts';
+import type { NodeId, PartitionRow } from '../base/brands.ts';
+import type { Disk } from '../base/disk.ts';
+import { strayDirectoryName } from '../log/file-names.ts';
+import { LogError } from '../log/log-error.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { areOtherReplicasLost, assignedDirectory } from '../metadata/columns/assigned-directory.ts';
+import { unknownSize } from '../metadata/columns/partition-runtime.ts';
+import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import { directoryId } from '../protocol/uuid.ts';
+import type { ReplicaHost } from './host.ts';
+import type { LogRetirement } from './log-retirement.ts';
+import type { Partition } from './partition.ts';
+
+export interface DamagedLogsOptions {
+  readonly nodeId: NodeId;
+  readonly metadata: SharedMetadata;
+  readonly host: ReplicaHost;
+  readonly retirement: LogRetirement;
+}
+
+export class DamagedLogs {
+  private readonly options: DamagedLogsOptions;
+
+  constructor(options: DamagedLogsOptions) {
+    this.options = options;
+  }
+
+  /**
+   * Compares a log that was just opened with what its row says. Null: it may serve. `isClosedWell`: it was flushed and
+   * closed, so the size in the row is exact.
+   */
+  check(partition: Partition, log: PartitionLog, isClosedWell: boolean): LogError | null {
+    const { metadata, nodeId, host } = this.options;
+    const { row } = partition.identity;
+    const missing = this.whatIsMissing(row, log, isClosedWell);
+    if (missing === null) return null;
+    host.replication.countLoss('damagedLogs');
+    // A restart is how an operator accepts the loss when no other replica can have the records.
+    const isFirstOpen = metadata.runtime.sizeBytes(row) === unknownSize;
+    if (!isFirstOpen || !areOtherReplicasLost(metadata.partitions, row, nodeId)) {
+      return new LogError('damaged', `the log of ${partition.name} has lost records: ${missing}`);
+    }
+    const fields = { partition: partition.name, missing };
+    host.logger.error(fields, 'a log has lost records that no other replica has, and continues without them');
+    return null;
+  }
+
+  private whatIsMissing(row: PartitionRow, log: PartitionLog, isClosedWell: boolean): string | null {
+    const { runtime } = this.options.metadata;
+    const sizeBytes = runtime.sizeBytes(row);
+    // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power cut may
+    // have taken those beyond the recovery point.
+    const durable = sizeBytes === unknownSize && !isClosedWell ? runtime.recoveryPoint(row) : Number.POSITIVE_INFINITY;
+    const endOffset = Math.min(runtime.highWatermark(row), durable);
+    if (log.logEndOffset < endOffset) return `it ends at offset ${log.logEndOffset} instead of ${endOffset}`;
+    return isClosedWell && log.sizeBytes < sizeBytes ? `it has ${log.sizeBytes} bytes instead of ${sizeBytes}` : null;
+  }
+
+  /** Whether another broker leads, and the controller can no longer elect this replica. */
+  mayRefill(row: PartitionRow): boolean {
+    const { metadata, nodeId, host } = this.options;
+    const { leader, isr, replicas } = metadata.partitions.termOf(row);
+    if (leader < 0 || isr.includes(nodeId) || !replicas.includes(nodeId)) return false;
+    const isReported = assignedDirectory(metadata.partitions, row, nodeId) === directoryId.lost;
+    return isReported || !host.moves.areDirectoriesAssigned();
+  }
+
+  /** Renames the closed log of a damaged replica, so that it opens empty. The caller holds the lock of its name. */
+  setAside(partition: Partition, disk: Disk, done: () => void): void {
+    assert(partition.isDamaged, 'damaged logs: only a damaged log is set aside');
+    const { metadata, host, retirement } = this.options;
+    const { row, topic, partition: index } = partition.identity;
+    const stray = strayDirectoryName(topic, index, retirement.randomHex());
+    disk.rename(partition.name, stray, (error) => {
+      if (error !== null && error.code !== 'ENOENT') {
+        disk.fail(`the damaged log of ${partition.name} could not be renamed: ${error.reason}`);
+        return done();
+      }
+      const fields = { partition: partition.name, directory: disk.root, ...(error === null && { stray }) };
+      host.logger.warn(
+        fields,
+        'a damaged replica is refilled from its leader; remove the stray log when it is in sync',
+      );
+      if (partition.published.isForgotten) return done();
+      const empty = { logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0, sizeBytes: 0 };
+      metadata.runtime.open(row, { ...empty, logDirectory: partition.logDirectory });
+      metadata.runtime.setCleanedOffset(row, 0);
+      // Records below the old recovery point would not be verified after a crash.
+      return host.writeCheckpoints('all', done);
+    });
+  }
+}

@@ -1,0 +1,12 @@
+import type { Mutation } from '../mutations/list.ts';
+
+export const damageMutations: readonly Mutation[] = [
+  {
+    name: 'a log that opens shorter than it was closed serves',
+    file: 'engine/replica/damaged-logs.ts',
+    from: 'if (missing === null) return null;',
+    to: 'if (missing !== undefined) return null;',
+    seeds: 100,
+    withDamage: true,
+  },
+];

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byLength } from '../support/nodes/run-length.ts';
+import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { damageMutations } from './faults/damage-mutations.ts';
+import { findMutation } from './mutations/find-mutation.ts';
+import { range } from './run-seeds.ts';
+
+const kind = { withData: true, withDamage: true };
+/** In seed 111 a coordinator meets a damaged batch while it loads its groups. */
+const seeds = byLength([1, 2, 3, 111], [...range(1, 150)]);
+
+test(`nothing acknowledged is lost when the files of one replica are damaged: ${seeds.length} seeds`, (t) =>
+  assertSeedsHold(t, seeds, kind));
+
+test('transactions survive damage to one replica of any topic', (t) =>
+  assertSeedsHold(t, range(1, byLength(2, 60)), { ...kind, withTransactions: true }));
+
+for (const mutation of byLength([], damageMutations)) {
+  test(`the checkers find that ${mutation.name}`, async () => {
+    assert.notEqual((await findMutation(mutation)).invariant, null);
+  });
+}

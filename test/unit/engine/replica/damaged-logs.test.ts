@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
+
+const directory = `${clusterTopic}-0`;
+const recordCount = 6;
+
+/** Each batch has a segment of its own. */
+async function filled(nodes: number): Promise<ReplicaCluster> {
+  const cluster = await ReplicaCluster.start({
+    nodes,
+    partitions: 1,
+    topicConfigs: new Map([['internal.segment.bytes', String(testBatch().length + 1)]]),
+    properties: new Map([
+      ['millrace.partition.idle.ms', '500'],
+      ['replica.fetch.wait.max.ms', '100'],
+      ['replica.lag.time.max.ms', '1000'],
+    ]),
+  });
+  for (let i = 0; i < recordCount; i++) assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
+  return cluster;
+}
+
+async function asleep(nodes: number): Promise<ReplicaCluster> {
+  const cluster = await filled(nodes);
+  await cluster.until(() => [...cluster.nodes.values()].every((node) => !node.isOpen(clusterTopic, 0)), 'all sleep');
+  await cluster.nodes.get(1)!.writeCheckpoints();
+  return cluster;
+}
+
+function segmentsOn(cluster: ReplicaCluster, id: number, prefix = `${directory}/`): string[] {
+  const paths = Object.keys(cluster.disks.get(id)!.contents());
+  return paths.filter((path) => path.startsWith(prefix) && path.endsWith('.log')).sort();
+}
+
+function remove(cluster: ReplicaCluster, path: string): Promise<void> {
+  const disk = cluster.disks.get(1)!;
+  return completed((done) => (path === directory ? disk.removeDirectory(path, done) : disk.remove(path, done)));
+}
+
+const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in the middle': 2, 'its last segment': 5 };
+
+for (const [what, at] of Object.entries(removals)) {
+  test(`a sleeping leader that has lost ${what} takes no record, and is refilled when another broker leads`, async () => {
+    const cluster = await asleep(3);
+    await remove(cluster, segmentsOn(cluster, 1)[at] ?? directory);
+    assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
+    cluster.controller.fence(1);
+    cluster.controller.unfence(1);
+    cluster.publish();
+    await cluster.until(() => cluster.state(0).isr.length === 3, 'the replica is in sync again');
+    for (const id of [1, 2, 3]) assert.equal(segmentsOn(cluster, id).length, recordCount);
+    assert.equal(segmentsOn(cluster, 1, `${directory}.`).length, at < 0 ? 0 : recordCount - 1, 'no file is deleted');
+  });
+}
+
+test('a directory that is removed while its broker is down is missed after the restart', async () => {
+  const cluster = await asleep(3);
+  cluster.kill(1);
+  await remove(cluster, directory);
+  await cluster.restart(1);
+  await cluster.run(20);
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
+});
+
+test('the only replica stays offline after a loss, until a restart accepts it', async () => {
+  const cluster = await asleep(1);
+  for (const path of segmentsOn(cluster, 1).slice(-2)) await remove(cluster, path);
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
+  await cluster.nodes.get(1)!.writeCheckpoints();
+  cluster.kill(1);
+  await cluster.restart(1);
+  await cluster.run(20);
+  const produced = await cluster.produceAndWait(1, 0, testBatch(), { client: cluster.newClient(1) });
+  assert.deepEqual(produced, { errorCode: 0, baseOffset: recordCount - 2 });
+  assert.ok(
+    cluster.logger.lines.some(({ level, message }) => level === 'error' && message.includes('continues without')),
+  );
+});
+
+test('followers keep committed records that their leader has lost unnoticed, also when it shrinks the ISR', async () => {
+  const cluster = await filled(3);
+  const logOn = (id: number) => cluster.nodes.get(id)!.partition(clusterTopic, 0).log;
+  await cluster.until(
+    () => [2, 3].every((id) => logOn(id).highWatermark === recordCount),
+    'the followers know the end',
+  );
+  await completed((done) => logOn(1).truncateTo(2, done));
+  await cluster.until(() => cluster.state(0).isr.length === 1, 'the leader removes its followers');
+  await cluster.run(2_500, 10);
+  assert.deepEqual([logOn(2).logEndOffset, logOn(3).logEndOffset], [recordCount, recordCount]);
+  assert.equal(cluster.logger.lines.filter(({ message }) => message.includes('refuses to truncate')).length, 2);
+});

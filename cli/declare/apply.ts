@@ -2,13 +2,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
+import type { ConnectSettings } from '../../client/settings.ts';
 import { digests } from '../../engine/io/digests.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
+import { parseJaas } from '../../engine/security/sasl/jaas.ts';
 import { ScramClient } from '../../engine/security/sasl/scram-client.ts';
+import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { isConfirmed } from '../kit/confirm.ts';
 import { clientSettings } from '../kit/connect.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
+import type { Say } from '../kit/say.ts';
+import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
+import type { Lease } from '../lease/lease.ts';
 import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
 import type { Declared } from './declared.ts';
 import { makePlan } from './kinds.ts';
@@ -18,6 +24,7 @@ import type { Difference, Planning, Sources, Step } from './steps.ts';
 export interface ApplyOptions extends CommonOptions {
   readonly dryRun?: true;
   readonly prune?: true;
+  readonly pruneProtected?: true;
   readonly yes?: true;
   readonly setSecrets?: true;
   readonly registry?: string;
@@ -40,33 +47,60 @@ export async function apply(
   client: Client,
   options: ApplyOptions,
   context: Context,
+  withLease: WithLease,
 ): Promise<void> {
-  const sources = sourcesOf(client, options.registry, context);
-  for (const note of declared.notes) sources.note(note);
-  const planning = { ...sources, declared, setsSecrets: options.setSecrets === true, logsIn: logInTester(options) };
+  const planning = planningOf(declared, sourcesOf(client, options.registry, context), options);
+  for (const note of [...declared.notes, ...declared.doubts]) planning.note(note);
   const { steps: additions, removals } = await makePlan(planning);
   const steps = options.prune ? [...additions, ...removals] : additions;
-  const changes = changesOf(steps);
+  const changes = changesOf(steps).sort(
+    (a, b) => Number(b.isIrreversible ?? false) - Number(a.isIrreversible ?? false),
+  );
   const removalCount = changesOf(removals).length;
+  const tell = (line: string): void => void context.streams.stderr.write(`${line}\n`);
+  const irreversibleCount = changes.filter(({ isIrreversible }) => isIrreversible).length;
+  if (irreversibleCount > 0) tell(`Listed first: ${counted(irreversibleCount, 'change')} that cannot be undone.`);
   if (options.format === 'json') context.say(JSON.stringify(changes, null, 2));
   else for (const change of changes) show(change, context);
   if (!options.prune && removalCount > 0) {
-    sources.note(`the cluster has ${counted(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
+    planning.note(`the cluster has ${counted(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
   }
-  const tell = (line: string): void => void context.streams.stderr.write(`${line}\n`);
   if (steps.length === 0) return tell('The cluster is as declared.');
   // Nothing is changed before the cluster has looked at all that it can check.
   for (const step of steps) await step.check?.();
   if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
-  if (options.prune && removalCount > 0 && !options.yes) {
-    tell(`Remove ${counted(removalCount, 'thing')} marked with "-"? (y/n)`);
+  const questions = steps.flatMap(({ question }) => question ?? []);
+  if (options.prune && removalCount > 0) {
+    if (options.yes && declared.doubts.length > 0) {
+      throw new CommandError(`Nothing was changed, because the files may be incomplete: ${declared.doubts[0]}`);
+    }
+    questions.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
+  }
+  if (questions.length > 0 && !options.yes) {
+    tell(`${questions.join('\n')} (y/n)`);
     if (!(await isConfirmed(context.streams.stdin)))
       throw new CommandError('Nothing was changed. In scripts, add --yes.');
   }
-  await carryOut(steps, tell);
+  await carryOutLeased(steps, withLease, tell);
   // A removal may have taken the user's own rights away.
   if (steps.length === additions.length) await settle({ ...planning, setsSecrets: false });
   tell(`${counted(changes.length, 'change')} made.`);
+}
+
+function planningOf(declared: Declared, sources: Sources, options: ApplyOptions): Planning {
+  const properties =
+    options.commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(options.commandConfig);
+  const settings = { ...clientSettings(properties), bootstrap: options.server, clientId: 'millrace-apply' };
+  const jaas = settings.logIn === undefined ? undefined : properties.get('sasl.jaas.config');
+  return {
+    ...sources,
+    declared,
+    setsSecrets: options.setSecrets === true,
+    ownUser: jaas === undefined ? undefined : parseJaas(jaas)[0]?.options.get('username'),
+    prunesProtected: options.pruneProtected === true,
+    noteKept: options.prune ? sources.note : () => {},
+    logsIn: logInTester(settings),
+  };
 }
 
 function changesOf(steps: readonly Step[]): Difference[] {
@@ -83,13 +117,32 @@ function show({ action, kind, name, details }: Difference, context: Context): vo
   for (const detail of details) context.say(`    ${printable(detail)}`);
 }
 
-async function carryOut(steps: readonly Step[], tell: (line: string) => void): Promise<void> {
+/** The lease is taken before the first change, so a refusal leaves the cluster as it was. */
+async function carryOutLeased(steps: readonly Step[], withLease: WithLease, tell: Say): Promise<void> {
+  const leased = steps.filter(({ needsLease }) => needsLease);
+  if (leased.length === 0) return carryOut(steps, tell);
+  try {
+    await withLease(async (lease) => {
+      for (const step of leased) await step.check?.();
+      await carryOut(steps, tell, lease);
+    });
+  } catch (error) {
+    if (!(error instanceof LeaseDenied)) throw error;
+    // Alter on the cluster is enough for a reassignment, and existing pipelines may have no more than that.
+    tell(`note: replicas are reassigned without the cluster's lease: ${error.text}`);
+    await carryOut(steps, tell);
+  }
+}
+
+async function carryOut(steps: readonly Step[], tell: Say, lease?: Lease): Promise<void> {
   for (const [at, step] of steps.entries()) {
     try {
+      if (step.needsLease) await lease?.confirm();
       await step.carryOut();
     } catch (error) {
-      const made = changesOf(steps.slice(0, at)).length;
-      tell(`Stopped after ${counted(made, 'change')}. Another run makes those that are left.`);
+      const made = counted(changesOf(steps.slice(0, at)).length, 'change');
+      const failed = namesText(step.changes.map(({ kind, name }) => printable(`${kind} ${name}`)));
+      tell(`Stopped after ${made}; ${failed} may be changed in part. Another run makes the changes that are left.`);
       throw error;
     }
   }
@@ -98,20 +151,19 @@ async function carryOut(steps: readonly Step[], tell: (line: string) => void): P
 /** Waits until the cluster shows the changes, so that the next line of a script finds them. */
 async function settle(planning: Planning): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const [left] = changesOf((await makePlan({ ...planning, note: () => {} })).steps);
+    const [left] = changesOf((await makePlan({ ...planning, note: () => {}, noteKept: () => {} })).steps);
     if (left === undefined) return;
     if (attempt === settling.attempts) return planning.note(`${left.kind} ${left.name} still differs: ${left.details}`);
     await sleep(settling.pauseMs);
   }
 }
 
-function logInTester({ server, commandConfig }: CommonOptions): Planning['logsIn'] {
-  const settings = clientSettings(commandConfig === undefined ? new Map() : readPropertiesFile(commandConfig));
+function logInTester(settings: ConnectSettings): Planning['logsIn'] {
   return async (name, mechanism, password) => {
     if (settings.logIn === undefined) return undefined;
     const logIn = async () => new ScramClient(mechanism, { name, password, isToken: false }, digests);
     try {
-      await (await connect({ ...settings, bootstrap: server, clientId: 'millrace-apply', logIn })).close();
+      await (await connect({ ...settings, logIn })).close();
       return true;
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;

@@ -60,11 +60,14 @@ export interface DeclaredSubject {
 /** Things by name, each declared in one place only. */
 class Named<T> extends Map<string, T> {
   private readonly places = new Map<string, string>();
+  /** The configs of each as the file has them, for the lines in errors. */
+  readonly writtenConfigs = new Map<string, Field>();
 
-  declare(name: string, thing: T, at: Field): void {
+  declare(name: string, thing: T, at: Field, configs?: Field): void {
     const before = this.places.get(name);
     if (before !== undefined) throw new CommandError(`${at.place}: ${name} is declared twice; see also ${before}`);
     this.places.set(name, at.place);
+    if (configs !== undefined) this.writtenConfigs.set(name, configs);
     this.set(name, thing);
   }
 }
@@ -75,11 +78,21 @@ export type Resources = readonly [type: AclResource, name: string, pattern?: key
 export class Declared {
   /** The kinds that the files speak of. Only these are pruned. */
   readonly kinds = new Set<Kind>();
+  /**
+   * The kinds of which the files claim to list everything. Of the others, only what Strimzi or JulieOps would remove is
+   * pruned: quotas of single users, SCRAM-SHA-512 credentials, and ACLs of named users.
+   */
+  readonly complete = new Set<Kind>();
+  /** Reasons to suspect that the files are incomplete by mistake. `--prune --yes` refuses then. */
+  readonly doubts: string[] = [];
   /** What the files have and `apply` leaves out. */
   readonly notes: string[] = [];
   readonly topics = new Named<DeclaredTopic>();
   /** Topics that begin so are never pruned. */
   readonly keptPrefixes: string[] = [];
+  readonly keptTopics = new Set<string>();
+  /** Their credentials, quotas and ACLs are never pruned. */
+  readonly keptPrincipals = new Set<string>();
   readonly brokers = new Named<GivenSettings>();
   readonly groups = new Named<GivenSettings>();
   readonly subjects = new Named<DeclaredSubject>();
@@ -88,6 +101,11 @@ export class Declared {
   /** By their content. */
   readonly rules = new Map<string, RuleContent>();
 
+  addComplete(kind: Kind): void {
+    this.kinds.add(kind);
+    this.complete.add(kind);
+  }
+
   addRule(rule: RuleContent): void {
     this.kinds.add('acls');
     this.rules.set(contentOf(rule), rule);
@@ -95,6 +113,7 @@ export class Declared {
   }
 
   allow(principal: string, operations: readonly (AclOperation | 'All')[], resources: Resources): void {
+    this.addComplete('acls');
     const [type, resourceName, pattern = 'literal'] = resources;
     const where = { resourceType: aclResource[type], resourceName, patternType: aclPattern[pattern] };
     const who = { principal, host: wildcard, permissionType: aclPermission.allow };

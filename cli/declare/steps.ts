@@ -10,6 +10,8 @@ export interface Difference {
   readonly kind: string;
   readonly name: string;
   readonly details: readonly string[];
+  /** The change cannot be undone, and `details` say what it destroys. */
+  readonly isIrreversible?: true;
 }
 
 /** Changes that are made together. */
@@ -18,6 +20,10 @@ export interface Step {
   /** Asks the cluster whether it would accept them. */
   check?(): Promise<void>;
   carryOut(): Promise<void>;
+  /** It reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
+  readonly needsLease?: true;
+  /** The user must confirm it, even without `--prune`. */
+  readonly question?: string;
 }
 
 export interface Sources {
@@ -32,6 +38,12 @@ export interface Planning extends Sources {
   readonly declared: Declared;
   /** Secrets are written even if the cluster has them already. */
   readonly setsSecrets: boolean;
+  /** The SASL user that this command is authenticated as. */
+  readonly ownUser: string | undefined;
+  /** That user, super users and the brokers' users are pruned like any other. */
+  readonly prunesProtected: boolean;
+  /** Tells why `--prune` keeps something. */
+  noteKept(text: string): void;
   /** Undefined: the listener does not let a client try. */
   logsIn(user: string, mechanism: ScramMechanism, password: string): Promise<boolean | undefined>;
 }

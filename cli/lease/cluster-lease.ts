@@ -13,7 +13,7 @@ export type WithLease = (work: (lease: Lease) => Promise<void>) => Promise<void>
 /** The user may not take the lease, and the work has not begun. */
 export class LeaseDenied extends KafkaError {}
 
-/** @param client used for nothing else, so that renewals never queue behind slow requests. */
+/** @param client should send no slow requests meanwhile, because renewals would queue behind them. */
 export function clusterLease(client: Client, request: LeaseRequest): WithLease {
   const environment = {
     store: new ClusterClaims(client),

@@ -1,5 +1,8 @@
 import { type Command, Option } from 'commander';
 import type { ApplyOptions } from '../declare/apply.ts';
+import { linesTo } from '../kit/say.ts';
+import { clusterLease } from '../lease/cluster-lease.ts';
+import { thisProcess } from '../lease/holder.ts';
 import type { Context } from './context.ts';
 
 export function addDeclare(program: Command, context: Context): void {
@@ -10,6 +13,10 @@ export function addDeclare(program: Command, context: Context): void {
     .description('give a cluster the topics, settings, ACLs, users, quotas and schemas that files declare')
     .option('--dry-run', 'only show the difference, and have the cluster check it')
     .option('--prune', 'also remove what the files lack, after a question')
+    .option(
+      '--prune-protected',
+      "with --prune, also remove this command's own user, super users and the brokers' users",
+    )
     .option('-y, --yes', 'remove without the question')
     .option('--set-secrets', 'write passwords and hidden settings even if the cluster has them')
     .option('--secrets <folder>', "passwords of Strimzi's KafkaUser resources, as FOLDER/SECRET/KEY")
@@ -18,7 +25,15 @@ export function addDeclare(program: Command, context: Context): void {
       const { readFiles } = await import('../declare/read-files.ts');
       const { apply } = await import('../declare/apply.ts');
       const declared = readFiles(files, secrets);
-      await context.withClient(command, (client, options) => apply(declared, client, options as ApplyOptions, context));
+      const request = {
+        holder: thisProcess('apply'),
+        waitMs: null,
+        signal: new AbortController().signal,
+        say: linesTo(context.streams.stderr),
+      };
+      await context.withClient(command, (client, options) =>
+        apply(declared, client, options as ApplyOptions, context, clusterLease(client, request)),
+      );
     });
 
   program

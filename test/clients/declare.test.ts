@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { clusterLease } from '../../cli/lease/cluster-lease.ts';
+import { thisProcess } from '../../cli/lease/holder.ts';
 import { run } from '../../cli/millrace.ts';
 import { connect } from '../../client/client.ts';
+import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/free-port.ts';
@@ -157,7 +160,7 @@ topics: {"123": , "null": }`;
   assert.equal(await exported(), whole);
   assert.equal((await apply(fewer, ['--prune'], 'y\r\n')).stdout, '- topic 123\n    with all its records\n');
 
-  const nothing = 'topics:\nbrokers:\ngroups:\nquotas:\nacls:\nusers: {shop: {mechanisms: SCRAM-SHA-512}}';
+  const nothing = 'topics: {}\nbrokers:\ngroups:\nquotas:\nacls:\nusers: {shop: {mechanisms: SCRAM-SHA-512}}';
   await eventually(async () => !(await exported()).includes('"123"'));
   await applied(nothing, '--prune', '--yes');
   await eventually(async () => (await applied(nothing, '--prune', '--dry-run')).length === 0);
@@ -170,4 +173,82 @@ topics: {"123": , "null": }`;
     '- subject a-user',
     '- subject kind',
   ]);
+});
+
+test('what cannot be undone is listed first, and a single copy needs a confirmation', async () => {
+  await applied('topics: {kept: {partitions: 2, replication: 3}, wide: {partitions: 1}}');
+  const file =
+    'topics: {added: , kept: {replication: 1, configs: {retention.ms: 1000}}, wide: {configs: {retention.ms: -1}}}';
+  const { code, stdout, stderr } = await apply(file);
+  assert.deepEqual(stdout.split('\n').slice(0, 7), [
+    '~ topic kept',
+    '    replication: 3 -> 1',
+    "    deletes 4 replicas from the brokers' disks",
+    '~ topic kept',
+    '    retention.ms: (default) -> 1000',
+    '    deletes records that are not kept under the new retention.ms',
+    '+ topic added',
+  ]);
+  assert.match(
+    `${code} ${stderr}`,
+    /^1 Listed first: 2 changes .*Leave topic kept with a single copy.*Nothing was changed/s,
+  );
+});
+
+test('a change of replication needs the lease, and leaves a cordoned broker out', async () => {
+  await using client = await connect({ bootstrap: cluster.bootstrap(1), logIn: ownLogIn('PLAIN') });
+  const cordon = (value: string) => applied(`brokers: {3: {configs: {cordoned.log.dirs: "${value}"}}}`);
+  await client.admin.createTopic({ name: 'narrow', partitions: 1, replicationFactor: 1 });
+  await alterReassignments(client, [{ topic: 'narrow', partition: 0, replicas: [1] }], true);
+  await eventually(async () => (await listReassignments(client)).size === 0);
+  await cordon('*');
+  assert.doesNotMatch(await exported(), /cordoned/);
+  assert.doesNotMatch((await apply('brokers: {}', ['--prune', '--dry-run'])).stdout, /cordoned/);
+  const refused = await apply('topics: {narrow: {replication: 3}}', ['--dry-run']);
+  assert.match(refused.stderr, /cannot get 3 replicas, because 2 brokers run that are not cordoned/);
+  const { signal } = new AbortController();
+  await clusterLease(client, { holder: thisProcess('node drain 3'), waitMs: null, signal, say: () => {} })(async () => {
+    const { code, stderr } = await apply('topics: {unborn: , narrow: {replication: 2}}');
+    assert.match(`${code} ${stderr}`, /^1 .*`millrace node drain 3` .* holds the cluster's lease/s);
+  });
+  assert.doesNotMatch(await exported(), /unborn/);
+  await applied('topics: {narrow: {replication: 2}}');
+  await eventually(async () => (await client.admin.topic('narrow')).partitions[0].replicas.join() === '1,2');
+  await cordon('');
+});
+
+test('files that may be incomplete are not pruned without a question', async () => {
+  const { code, stderr } = await apply('topics:', ['--prune', '--yes']);
+  assert.match(`${code} ${stderr}`, /^1 .*may be incomplete: .*cluster.yaml:1: topics has nothing below it/s);
+  assert.match(await exported(), /narrow/);
+});
+
+test('a refused config is named with its line, secrets are not printed, and likely mistakes get a note', async () => {
+  process.env.NO_NUMBER = 'hunter2';
+  const listener = 'listener.name.plaintext.plain.sasl.jaas.config';
+  const cases: [string, RegExp][] = [
+    ['topics:\n  narrow:\n    configs:\n      retention.ms: 6.048e+08', /cluster.yaml:4: topic narrow: INVALID_CONFIG/],
+    ['topics:\n  unborn:\n    configs:\n      preallocate: no', /cluster.yaml:4: topic unborn: INVALID_CONFIG/],
+    ['topics: {narrow: {configs: {retention.ms: {env: NO_NUMBER}}}}', /Invalid value \(secret\)/],
+    ['topics: {unborn: {configs: {retention.ms: {env: NO_NUMBER}}}}', /Invalid value \(secret\)/],
+    [`brokers: {1: {configs: {${listener}: 'a.B required password="hunter2";'}}}`, /jaas.config: \(secret\)/],
+    [
+      'brokers: {1: {configs: {log.retention.hour: 1}}}',
+      /no config that Millrace knows \(did you mean log.retention.hours/,
+    ],
+    ['acls: {principal: "user:shop", topic: a, operations: Read}', /user:shop matches no user/],
+    ['acls: {principal: "User:shop", topic: "orders-*", operations: Read}', /orders-\* matches nothing/],
+  ];
+  for (const [text, expected] of cases) {
+    const { stdout, stderr } = await apply(text, ['--dry-run']);
+    assert.match(stdout + stderr, expected);
+    assert.doesNotMatch(stdout + stderr, /hunter2/);
+  }
+});
+
+test('a wrong password is reported in one sentence', async () => {
+  const file = join(home, 'wrong.properties');
+  writeFileSync(file, propertiesText(saslClient('SCRAM-SHA-512', { username: 'shop', password: 'wrong' })));
+  const { code, stderr } = await runOurs(run, ['status', '--server', cluster.bootstrap(1), '--command-config', file]);
+  assert.match(`${code} ${stderr}`, /^1 .*SASL_AUTHENTICATION_FAILED.*\n$/);
 });

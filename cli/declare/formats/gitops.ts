@@ -55,7 +55,9 @@ function readConnect({ field, principal, declared, allowTopics }: Service): void
   const fields = field.only('type', 'principal', 'produces', 'group-id', 'storage-topics', 'connectors');
   const { config, offset, status } = fields['storage-topics'].only('config', 'offset', 'status');
   for (const [usual, given] of Object.entries({ configs: config, offsets: offset, status })) {
-    declared.allow(principal, ['Read', 'Write'], ['Topic', given.text(`connect-${usual}-${field.name}`)]);
+    const topic = given.text(`connect-${usual}-${field.name}`);
+    declared.keptTopics.add(topic);
+    declared.allow(principal, ['Read', 'Write'], ['Topic', topic]);
   }
   declared.allow(principal, ['Read'], ['Group', fields['group-id'].text(field.name)]);
   for (const [name, connector] of fields.connectors.entries()) {
@@ -69,6 +71,8 @@ function readStreams({ field, principal, declared }: Service): void {
   const id = field
     .only('type', 'principal', 'produces', 'consumes', 'application-id')
     ['application-id'].text(field.name);
+  // Some releases of kafka-gitops keep the prefix of the service's name, and others that of its application id.
+  declared.keptPrefixes.push(id, field.name);
   const onOwnTopics = [
     'Read',
     'Write',
@@ -112,6 +116,7 @@ export function readCustomRules(section: Field, owners: Field, declared: Declare
     for (const rule of rules.entries().values()) {
       const fields = rule.only('name', 'type', 'pattern', 'host', 'principal', 'operation', 'permission');
       const principal = fields.principal.isAbsent ? ownerOf(owners.get(owner)) : principalOf(fields.principal);
+      declared.addComplete('acls');
       addRules(declared, {
         ...fields,
         principal,

@@ -11,14 +11,24 @@ export function isJulie(root: Field): boolean {
 }
 
 /** Names the parts that are meant for other servers than brokers and the registry. */
-function leaveOut(fields: Readonly<Record<string, Field>>, { notes }: Declared): void {
-  for (const { isAbsent, place, name } of Object.values(fields)) {
-    if (!isAbsent) notes.push(`${place}: ${name} is left out, and no ACLs are made for it`);
+function leaveOut(fields: Readonly<Record<string, Field>>, declared: Declared): void {
+  for (const field of Object.values(fields)) {
+    if (!field.isAbsent) declared.notes.push(`${field.place}: ${field.name} is left out, and no ACLs are made for it`);
+    keepPrincipalsIn(field, declared);
   }
 }
 
+/** JulieOps has made ACLs for the parts that are left out, and would keep them. */
+function keepPrincipalsIn(field: Field, declared: Declared): void {
+  const { value, name } = field;
+  if (typeof value !== 'string') for (const inner of value?.values() ?? []) keepPrincipalsIn(inner, declared);
+  else if (name === 'principal') declared.keptPrincipals.add(value);
+}
+
 export function readJulie(root: Field, declared: Declared): void {
-  declared.kinds.add('topics').add('acls');
+  for (const kind of ['topics', 'acls'] as const) declared.addComplete(kind);
+  // The default of `kafka.internal.topic.prefixes`.
+  declared.keptPrefixes.push('_');
   // Every other field at the top is a part of the topics' names.
   const others = [...root.entries()].filter(([name]) => name !== 'context' && !sections.includes(name));
   const prefix = [root.get('context'), ...others.map(([, field]) => field)].map((field) => `${field.text()}.`).join('');
@@ -81,7 +91,7 @@ function readTopic(topic: Field, name: string, declared: Declared): void {
     configs.delete(key);
     return fields.config.get(key);
   });
-  declared.topics.declare(name, topicOf(partitions!, replication!, configs), topic);
+  declared.topics.declare(name, topicOf(partitions!, replication!, configs), topic, fields.config);
   allowClients(topic, name, declared);
   const strategies: Record<string, (side: string, recordType: Field) => string> = {
     TopicNameStrategy: (side) => `${name}-${side}`,
@@ -139,6 +149,7 @@ function readStreams(application: Field, projectPrefix: string, declared: Declar
   const fields = application.only('principal', 'topics', 'applicationId', 'exactlyOnce', 'metadata');
   const principal = principalOf(fields.principal);
   const prefix = fields.applicationId.text(projectPrefix);
+  declared.keptPrefixes.push(prefix);
   allowTopics(principal, fields.topics, declared);
   declared.allow(principal, ['All'], ['Topic', prefix, 'prefixed']);
   declared.allow(principal, ['Read'], ['Group', prefix, 'prefixed']);
@@ -152,7 +163,9 @@ function readConnector(connector: Field, declared: Declared): void {
   const principal = principalOf(connector.get('principal'));
   allowTopics(principal, connector.get('topics'), declared);
   for (const [key, usual] of Object.entries(own)) {
-    declared.allow(principal, ['Read', 'Write'], ['Topic', connector.get(key).text(usual)]);
+    const topic = connector.get(key).text(usual);
+    declared.keptTopics.add(topic);
+    declared.allow(principal, ['Read', 'Write'], ['Topic', topic]);
   }
   declared.allow(principal, ['Create'], ['Cluster', clusterName]);
   declared.allow(principal, ['Read'], ['Group', connector.get('group').text('connect-cluster')]);
@@ -162,7 +175,9 @@ function readRegistry(instance: Field, declared: Declared): void {
   const fields = instance.only('principal', 'topic', 'group', 'consumer_offsets_topic', 'metadata');
   const principal = principalOf(fields.principal);
   const onSchemas = ['Create', 'DescribeConfigs', 'Describe', 'Write', 'Read'] as const;
-  declared.allow(principal, onSchemas, ['Topic', fields.topic.text('_schemas')]);
+  const topic = fields.topic.text('_schemas');
+  declared.keptTopics.add(topic);
+  declared.allow(principal, onSchemas, ['Topic', topic]);
   declared.allow(principal, ['Describe'], ['Topic', fields.consumer_offsets_topic.text('__consumer_offsets')]);
   declared.allow(principal, ['Read'], ['Group', fields.group.text('schema-registry')]);
 }

@@ -9,10 +9,21 @@ import { addRules, compatibilityOf, limitOf, principalOf, schemaOf, settingsOf, 
 
 const kinds = ['topics', 'brokers', 'groups', 'schemas', 'quotas', 'acls'] as const;
 
+const otherSections = ['users', 'settings', 'services', 'customServiceAcls', 'customUserAcls'] as const;
+
+export function isOwn(root: Field): boolean {
+  return [...kinds, ...otherSections].some((name) => root.entries().has(name));
+}
+
 export function readOwn(file: Field, declared: Declared): void {
   const root = withNamedFiles(file);
-  const sections = root.only(...kinds, 'users', 'settings', 'services', 'customServiceAcls', 'customUserAcls');
-  for (const kind of kinds) if (root.entries().has(kind)) declared.kinds.add(kind);
+  const sections = root.only(...kinds, ...otherSections);
+  for (const kind of kinds) if (root.entries().has(kind)) declared.addComplete(kind);
+  if (root.entries().has('topics') && sections.topics.isAbsent) {
+    declared.doubts.push(
+      `${sections.topics.place}: topics has nothing below it; write \`topics: {}\` if there are none`,
+    );
+  }
   const settings = sections.settings.only('topics', 'services', 'files', 'ccloud', 'confluent');
   for (const cloud of [settings.ccloud, settings.confluent]) {
     if (cloud.only('enabled').enabled.isTrue()) cloud.refuse('needs accounts of Confluent Cloud; name principals');
@@ -20,10 +31,10 @@ export function readOwn(file: Field, declared: Declared): void {
   readTopics(sections.topics, settings.topics, declared);
   for (const [id, broker] of sections.brokers.entries()) {
     if (id !== defaultName && !/^(0|[1-9]\d*)$/.test(id)) broker.refuse(`must be a node id or ${defaultName}`);
-    declared.brokers.declare(id, settingsOf(broker.only('configs').configs), broker);
+    declared.brokers.declare(id, settingsOf(broker.only('configs').configs), broker, broker.get('configs'));
   }
   for (const [id, group] of sections.groups.entries()) {
-    declared.groups.declare(id, settingsOf(group.only('configs').configs), group);
+    declared.groups.declare(id, settingsOf(group.only('configs').configs), group, group.get('configs'));
   }
   for (const subject of sections.schemas.entries().values()) readSubject(subject, declared);
   for (const quota of sections.quotas.list()) readQuota(quota, declared);
@@ -41,7 +52,12 @@ function readTopics(topics: Field, settings: Field, declared: Declared): void {
   for (const [name, topic] of topics.entries()) {
     const own = topic.only('partitions', 'replication', 'configs');
     const given = (key: keyof typeof usual): Field => (own[key].isAbsent ? usual[key] : own[key]);
-    declared.topics.declare(name, topicOf(given('partitions'), given('replication'), settingsOf(own.configs)), topic);
+    declared.topics.declare(
+      name,
+      topicOf(given('partitions'), given('replication'), settingsOf(own.configs)),
+      topic,
+      own.configs,
+    );
   }
 }
 
@@ -110,7 +126,7 @@ function readUser(user: Field, declared: Declared): void {
     mechanisms: named.length > 0 ? [...new Set(named)] : scramMechanisms,
     password: password.isAbsent ? undefined : secretOf(password),
   };
-  declared.kinds.add('users');
+  declared.addComplete('users');
   declared.users.declare(user.name, credentials, user);
 }
 

@@ -24,13 +24,27 @@ function nameOf(resource: Field): string {
   return resource.get('metadata').get('name').text();
 }
 
+/** Strimzi's operators leave such a resource alone, so its values may be stale. */
+function isUnmanaged(resource: Field, declared: Declared): boolean {
+  const annotations = resource.get('metadata').get('annotations');
+  const found = Object.entries({ 'strimzi.io/managed': 'false', 'strimzi.io/pause-reconciliation': 'true' }).find(
+    ([key, value]) => annotations.get(key).text('').toLowerCase() === value,
+  );
+  if (found === undefined) return false;
+  declared.notes.push(
+    `${annotations.get(found[0]).place}: ${nameOf(resource)} has ${found.join(': ')}, and is left as it is`,
+  );
+  return true;
+}
+
 function readTopic(resource: Field, declared: Declared): void {
   const { topicName, partitions, replicas, config } = resource
     .get('spec')
     .only('topicName', 'partitions', 'replicas', 'config');
   const name = topicName.optionalText() ?? nameOf(resource);
   declared.kinds.add('topics');
-  declared.topics.declare(name, topicOf(partitions, replicas, settingsOf(config)), resource.get('kind'));
+  if (isUnmanaged(resource, declared)) declared.keptTopics.add(name);
+  else declared.topics.declare(name, topicOf(partitions, replicas, settingsOf(config)), resource.get('kind'), config);
 }
 
 const quotaKeys = {
@@ -45,6 +59,10 @@ function readUser(resource: Field, declared: Declared, secrets?: string): void {
   const { type, password } = spec.authentication.only('type', 'password', 'validityDays', 'renewalDays');
   const logIn = type.oneOf({ 'scram-sha-512': 'scram', tls: 'tls', 'tls-external': 'tls' }, 'none');
   const user = logIn === 'tls' ? `CN=${nameOf(resource)}` : nameOf(resource);
+  if (isUnmanaged(resource, declared)) {
+    declared.keptPrincipals.add(`User:${user}`);
+    return;
+  }
   if (logIn === 'scram') {
     const credentials = {
       mechanisms: [scramMechanism('SCRAM-SHA-512')!],

@@ -13,10 +13,13 @@ import type { DescribeConfigsResourceResult as Setting } from '../../../engine/p
 import { CommandError } from '../../kit/command-error.ts';
 import { defaultName, type GivenSettings } from '../declared.ts';
 import { byName, type Difference, inRequests, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { isSecretKey, refuseConfigs, unknownKeyNote } from './config-texts.ts';
+import { deletesRecords } from './retention.ts';
+import { mustKeepRecords, retentionKeys } from './server-topics.ts';
 
 type Owner = 'topic' | 'broker' | 'group';
-/** The settings that were given to each resource itself. */
-type OwnSettings = ReadonlyMap<string, readonly Setting[]>;
+/** By the name of the resource. */
+export type SettingsByName = ReadonlyMap<string, readonly Setting[]>;
 
 /** Moves of partitions set and remove these while they run. */
 const ofMoves = /^(leader|follower)\.replication\.throttled\.|^replica\.alter\.log\.dirs\.io\.max/;
@@ -32,22 +35,28 @@ function weightOf(owner: Owner): number {
   return owner === 'broker' ? Number.POSITIVE_INFINITY : 4;
 }
 
-export async function ownSettings(client: Client, owner: Owner, names: readonly string[]): Promise<OwnSettings> {
+/** With the defaults that apply to each resource. */
+export async function allSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = new Map<string, Setting[]>();
   for (const some of inRequests(names, () => weightOf(owner))) {
     const answers = await describeConfigs(
       client,
       some.map((name) => resourceOf(owner, name)),
     );
-    for (const [at, name] of some.entries()) {
-      const source = owner === 'broker' && name === defaultName ? configSource.allBrokers : configSource[owner];
-      found.set(
-        name,
-        answers[at]!.filter((each) => each.configSource === source),
-      );
-    }
+    for (const [at, name] of some.entries()) found.set(name, answers[at]!);
   }
   return found;
+}
+
+function ownAmong(owner: Owner, name: string, all: readonly Setting[]): Setting[] {
+  const source = owner === 'broker' && name === defaultName ? configSource.allBrokers : configSource[owner];
+  return all.filter((each) => each.configSource === source);
+}
+
+/** The settings that were given to each resource itself. */
+export async function ownSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
+  const found = await allSettings(client, owner, names);
+  return new Map(Array.from(found, ([name, all]) => [name, ownAmong(owner, name, all)]));
 }
 
 /** Brokers answer with their own spelling of a value: `0.0` for `0`, `a,b` for `a, b`. */
@@ -72,12 +81,15 @@ function settingEdit(
   owner: Owner,
   name: string,
   wanted: GivenSettings,
-  own: readonly Setting[],
+  all: readonly Setting[],
   planning: Planning,
 ): Edit {
+  const own = ownAmong(owner, name, all);
   const values = new Map<string, string>();
   const details: string[] = [];
   for (const [key, given] of wanted) {
+    const unknown = owner === 'broker' ? unknownKeyNote(key) : undefined;
+    if (unknown !== undefined) planning.note(unknown);
     const present = own.find((each) => each.name === key);
     const isHidden = present !== undefined && present.value === null;
     if (isHidden && !planning.setsSecrets) {
@@ -87,42 +99,63 @@ function settingEdit(
     const value = typeof given === 'string' ? given : given.read();
     if (present !== undefined && !isHidden && isSame(value, present)) continue;
     values.set(key, value);
-    if (typeof given !== 'string' || isHidden) details.push(`${key}: (secret)`);
+    if (typeof given !== 'string' || isHidden || isSecretKey(key)) details.push(`${key}: (secret)`);
     else details.push(`${key}: ${present?.value ?? '(default)'} -> ${value}`);
   }
-  return { name, values, change: { action: 'change', kind: owner, name, details } };
+  return { name, values, change: withLoss({ action: 'change', kind: owner, name, details }, values, all) };
 }
 
-function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefined, own: readonly Setting[]): Edit {
-  // The controller sets this one by itself, and refuses to remove it.
-  const stays = (key: string): boolean => owner === 'broker' && name === defaultName && key === 'min.insync.replicas';
-  const others = declarable(own).filter((each) => !wanted?.has(each.name) && !stays(each.name));
+function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefined, all: readonly Setting[]): Edit {
+  const stays = (key: string): boolean => {
+    if (owner === 'topic') return mustKeepRecords(name) && retentionKeys.includes(key);
+    // The controller sets this one by itself, and refuses to remove it.
+    return owner === 'broker' && name === defaultName && key === 'min.insync.replicas';
+  };
+  const others = declarable(ownAmong(owner, name, all)).filter((each) => !wanted?.has(each.name) && !stays(each.name));
   const details = others.map((each) => `${each.name}: ${each.value}`);
   const values = new Map(others.map((each) => [each.name, null]));
-  return { name, values, change: { action: 'remove', kind: `settings of ${owner}`, name, details } };
+  return {
+    name,
+    values,
+    change: withLoss({ action: 'remove', kind: `settings of ${owner}`, name, details }, values, all),
+  };
 }
 
-/** Hidden values can be neither exported nor put back after a removal. */
+/** Marks a change after which the brokers delete records. */
+function withLoss(change: Difference, values: Edit['values'], before: readonly Setting[]): Difference {
+  const keys = before
+    .filter(({ name, value }) => value !== null && values.has(name) && deletesRecords(name, value, values.get(name)!))
+    .map(({ name }) => name);
+  if (keys.length === 0) return change;
+  const loss = `deletes records that are not kept under the new ${keys.join(' and ')}`;
+  return { ...change, details: [...change.details, loss], isIrreversible: true };
+}
+
+/** Hidden values can be neither exported nor put back after a removal. The cordon of all directories is a drain's. */
 function declarable(own: readonly Setting[]): Setting[] {
-  return own.filter(({ name, value }) => value !== null && !ofMoves.test(name));
+  const isOfDrain = ({ name, value }: Setting): boolean =>
+    name === 'cordoned.log.dirs' && (value === '*' || value === '');
+  return own.filter((each) => each.value !== null && !ofMoves.test(each.name) && !isOfDrain(each));
 }
 
 /** The steps that give the resources of `present` the wanted settings, and no others. */
 export function configSteps(
   owner: Owner,
   wanted: ReadonlyMap<string, GivenSettings>,
-  present: OwnSettings,
+  present: SettingsByName,
   planning: Planning,
 ): Step[] {
   const all = [...present];
-  const set = all.map(([name, own]) => settingEdit(owner, name, wanted.get(name) ?? new Map(), own, planning));
-  const removed = all.map(([name, own]) => removalEdit(owner, name, wanted.get(name), own));
+  const set = all.map(([name, settings]) =>
+    settingEdit(owner, name, wanted.get(name) ?? new Map(), settings, planning),
+  );
+  const removed = all.map(([name, settings]) => removalEdit(owner, name, wanted.get(name), settings));
   return [set, removed].flatMap((edits) =>
     stepsOf(
       edits.filter(({ values }) => values.size > 0),
       {
         changeOf: ({ change }) => change,
-        send: (some, validateOnly) => alter(planning.client, owner, some, validateOnly),
+        send: (some, validateOnly) => alter(planning, owner, some, validateOnly),
         validates: true,
         weightOf: ({ values }) => weightOf(owner) * values.size,
       },
@@ -130,7 +163,12 @@ export function configSteps(
   );
 }
 
-async function alter(client: Client, owner: Owner, edits: readonly Edit[], validateOnly: boolean): Promise<void> {
+async function alter(
+  { client, declared }: Planning,
+  owner: Owner,
+  edits: readonly Edit[],
+  validateOnly: boolean,
+): Promise<void> {
   const resources = edits.map(({ name, values }) => ({
     resourceType: resourceType[owner],
     resourceName: resourceOf(owner, name).name,
@@ -138,7 +176,12 @@ async function alter(client: Client, owner: Owner, edits: readonly Edit[], valid
   }));
   const place = placeOf(resourceOf(owner, edits[0]!.name));
   const { responses } = await client.call(apiKey.IncrementalAlterConfigs, { resources, validateOnly }, place);
-  for (const each of responses) refuseError(each.errorCode, `${owner} ${each.resourceName}`, each.errorMessage);
+  const named = declared[`${owner}s`];
+  for (const each of responses) {
+    const name = each.resourceName || defaultName;
+    const given = named.get(name) ?? new Map();
+    refuseConfigs(each, `${owner} ${name}`, 'configs' in given ? given.configs : given, named.writtenConfigs.get(name));
+  }
 }
 
 async function brokerNames(client: Client): Promise<string[]> {
@@ -156,13 +199,13 @@ export async function planBrokers(planning: Planning): Promise<Step[]> {
   const names = await brokerNames(client);
   const away = [...declared.brokers.keys()].find((name) => !names.includes(name));
   if (away !== undefined) throw new CommandError(`broker ${away} is declared, and does not run`);
-  return configSteps('broker', declared.brokers, await ownSettings(client, 'broker', names), planning);
+  return configSteps('broker', declared.brokers, await allSettings(client, 'broker', names), planning);
 }
 
 export async function planGroups(planning: Planning): Promise<Step[]> {
   const { client, declared } = planning;
   const names = new Set([...declared.groups.keys(), ...(await groupNames(client))]);
-  return configSteps('group', declared.groups, await ownSettings(client, 'group', [...names]), planning);
+  return configSteps('group', declared.groups, await allSettings(client, 'group', [...names]), planning);
 }
 
 export function exportedSettings(own: readonly Setting[]): { configs?: Map<string, string> } {

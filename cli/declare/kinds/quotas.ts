@@ -1,5 +1,5 @@
-import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
-import { defaultName, entityName } from '../declared.ts';
+import { allQuotas, changeQuotas, type EntityLimits, type EntityNames } from '../../../client/quotas.ts';
+import { type Declared, defaultName, entityName } from '../declared.ts';
 import { byName, type Difference, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
 
 interface Edit extends EntityLimits<number | null> {
@@ -15,7 +15,8 @@ export async function planQuotas({ client, declared }: Planning): Promise<Step[]
     const action = before === undefined ? 'add' : 'change';
     return { entity, limits: Object.fromEntries(differing), change: { action, kind: 'quota', name, details } };
   });
-  const removed = Array.from(present, ([name, { entity, limits }]): Edit => {
+  const prunable = [...present].filter(([, { entity }]) => mayPrune(declared, entity));
+  const removed = prunable.map(([name, { entity, limits }]): Edit => {
     const others = Object.entries(limits).filter(([key]) => !declared.quotas.get(name)?.limits.has(key));
     const details = others.map(([key, limit]) => `${key}: ${limit}`);
     const nulls = Object.fromEntries(others.map(([key]) => [key, null]));
@@ -31,6 +32,12 @@ export async function planQuotas({ client, declared }: Planning): Promise<Step[]
       },
     ),
   );
+}
+
+/** Strimzi and JulieOps manage only the quotas of single users. */
+function mayPrune({ complete, keptPrincipals }: Declared, entity: EntityNames): boolean {
+  const isOfOneUser = typeof entity.user === 'string' && Object.keys(entity).length === 1;
+  return isOfOneUser ? !keptPrincipals.has(`User:${entity.user}`) : complete.has('quotas');
 }
 
 export async function exportQuotas({ client }: Sources): Promise<object> {

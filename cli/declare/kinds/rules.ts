@@ -3,21 +3,54 @@ import { allRules, createRules, deleteRules } from '../../../client/access-rules
 import { contentOf, type RuleContent } from '../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, wildcard } from '../../../engine/security/acl-codes.ts';
 import { CommandError } from '../../kit/command-error.ts';
+import type { Declared } from '../declared.ts';
 import { resourceKeys } from '../formats/own.ts';
 import { byName, type Difference, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { protectedFlag, protectionByRules } from './protected-users.ts';
 
-export async function planRules({ client, declared }: Planning): Promise<Step[]> {
+export async function planRules(planning: Planning): Promise<Step[]> {
+  const { client, declared } = planning;
+  for (const rule of declared.rules.values()) noteLikelyMistakes(rule, planning);
   const present = await allRules(client);
   if (present === null && declared.rules.size > 0) {
     throw new CommandError('ACLs are declared, and the cluster checks none: its nodes need authorizer.class.name');
   }
   const contents = new Set(present?.map(contentOf));
   const missing = [...declared.rules].filter(([content]) => !contents.has(content)).map(([, rule]) => rule);
-  const others = (present ?? []).filter((rule) => !declared.rules.has(contentOf(rule)));
+  const protection = protectionByRules(planning, present ?? []);
+  const others = (present ?? []).filter((rule) => {
+    if (!isUndeclared(declared, rule)) return false;
+    const reason = protection(rule.principal);
+    if (reason !== undefined)
+      planning.noteKept(`the ACLs of ${rule.principal} stay, because ${reason}; ${protectedFlag} removes them`);
+    return reason === undefined;
+  });
   return [
     ...stepsOf(missing, { changeOf: (rule) => changeOf('add', rule), send: (some) => createRules(client, some) }),
     ...stepsOf(others, { changeOf: (rule) => changeOf('remove', rule), send: (some) => deleteRules(client, some) }),
   ];
+}
+
+function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: RuleContent): boolean {
+  if (rules.has(contentOf(rule)) || keptPrincipals.has(rule.principal)) return false;
+  // Strimzi manages only the ACLs of named users.
+  return complete.has('acls') || /^User:(?!\*$|ANONYMOUS$)/.test(rule.principal);
+}
+
+/** Brokers accept such ACLs, and they match nothing. */
+function noteLikelyMistakes(
+  { principal, resourceType, resourceName, patternType }: RuleContent,
+  { note }: Planning,
+): void {
+  if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
+    note(`${principal} matches no user: the type is case-sensitive, as in User:${principal.slice('User:'.length)}`);
+  }
+  const isWildcard = resourceName === wildcard && patternType === aclPattern.literal;
+  if (resourceType === aclResource.Topic && resourceName.includes(wildcard) && !isWildcard) {
+    note(
+      `an ACL for the topic ${resourceName} matches nothing: for a prefix, leave out the * and use the pattern prefixed`,
+    );
+  }
 }
 
 function operationName({ operation }: RuleContent): string {

@@ -19,7 +19,8 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
     const step = await subjectStep(registry, name, subject, present.has(name), changing);
     if (step !== undefined) steps.push(step);
   }
-  const others = [...present].filter((name) => !declared.subjects.has(name));
+  // JulieOps never deletes a subject.
+  const others = [...present].filter((name) => declared.complete.has('schemas') && !declared.subjects.has(name));
   const histories = new Map<string, { versions: SchemaVersion[] }>();
   for (const name of others) histories.set(name, { versions: await versionsOf(registry, name) });
   for (const [name] of referredFirst(histories).reverse()) {

@@ -2,53 +2,63 @@ import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { namesText } from '../../balance/explain.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { DeclaredTopic } from '../declared.ts';
 import { byName, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
-import { configSteps, exportedSettings, ownSettings } from './configs.ts';
+import { isSecretKey, refuseConfigs } from './config-texts.ts';
+import { allSettings, configSteps, exportedSettings, ownSettings } from './configs.ts';
 import { replicationSteps, withTargetReplicas } from './replication.ts';
+import { isServerTopic, withoutRetention } from './server-topics.ts';
 
 const timeoutMs = 30_000;
 
-/** Brokers and the schema registry make these for themselves. */
-function isOfServers({ name, isInternal }: KnownTopic): boolean {
-  return isInternal || name.startsWith('__') || name === '_schemas';
-}
-
 export async function planTopics(planning: Planning): Promise<Step[]> {
-  const { client, declared } = planning;
+  const { client, declared, note } = planning;
   const present = await client.admin.allTopics();
   const names = new Set(present.map(({ name }) => name));
   const kept = present.filter(({ name }) => declared.topics.has(name));
-  const others = present.filter((topic) => {
-    const isKept = declared.topics.has(topic.name) || declared.keptPrefixes.some((each) => topic.name.startsWith(each));
-    return !isKept && !isOfServers(topic);
+  const topics = Array.from(declared.topics, ([name, topic]) => {
+    return [name, { ...topic, configs: withoutRetention(name, topic.configs, !names.has(name), note) }] as const;
   });
-  const wanted = new Map(Array.from(declared.topics, ([name, { configs }]) => [name, configs]));
-  const settings = await ownSettings(
+  const wanted = new Map(topics.map(([name, { configs }]) => [name, configs]));
+  const settings = await allSettings(
     client,
     'topic',
     kept.map(({ name }) => name),
   );
   return [
     ...creationSteps(
-      client,
-      [...declared.topics].filter(([name]) => !names.has(name)),
+      planning,
+      topics.filter(([name]) => !names.has(name)),
     ),
     // New partitions get as many replicas as the old ones are going to have.
-    ...(await replicationSteps(planning, kept)),
+    ...(await replicationSteps(planning, kept, settings)),
     ...growthSteps(planning, kept),
     ...configSteps('topic', wanted, settings, planning),
-    ...deletionSteps(client, others),
+    ...deletionSteps(client, undeclaredTopics(planning, present)),
   ];
 }
 
-function creationSteps(client: Client, topics: readonly (readonly [string, DeclaredTopic])[]): Step[] {
+function undeclaredTopics({ declared, noteKept }: Planning, present: readonly KnownTopic[]): KnownTopic[] {
+  const { topics, keptTopics, keptPrefixes, complete } = declared;
+  const isKept = (name: string): boolean =>
+    topics.has(name) || keptTopics.has(name) || keptPrefixes.some((prefix) => name.startsWith(prefix));
+  const others = present.filter((topic) => !isKept(topic.name) && !isServerTopic(topic));
+  if (complete.has('topics') || others.length === 0) return others;
+  const names = namesText(others.map(({ name }) => name));
+  noteKept(
+    `topics without a KafkaTopic stay, as under Strimzi (${names}); a further file with \`topics: {}\` prunes them`,
+  );
+  return [];
+}
+
+function creationSteps({ client, declared }: Planning, topics: readonly (readonly [string, DeclaredTopic])[]): Step[] {
   return stepsOf(topics, {
     changeOf: ([name, { partitions, replication, configs }]) => {
       const settings = Array.from(
         configs,
-        ([key, value]) => `${key}: ${typeof value === 'string' ? value : '(secret)'}`,
+        ([key, value]) => `${key}: ${typeof value === 'string' && !isSecretKey(key) ? value : '(secret)'}`,
       );
       const sizes = [`partitions: ${partitions ?? '(default)'}`, `replication: ${replication ?? '(default)'}`];
       return { action: 'add', kind: 'topic', name, details: [...sizes, ...settings] };
@@ -68,7 +78,10 @@ function creationSteps(client: Client, topics: readonly (readonly [string, Decla
         { topics: wanted, timeoutMs, validateOnly },
         { controller: true },
       );
-      for (const each of answer.topics) refuseError(each.errorCode, `topic ${each.name}`, each.errorMessage);
+      for (const each of answer.topics) {
+        const { configs } = declared.topics.get(each.name)!;
+        refuseConfigs(each, `topic ${each.name}`, configs, declared.topics.writtenConfigs.get(each.name));
+      }
     },
     validates: true,
     weightOf: ([, { partitions = 10, configs }]) => 1 + partitions + configs.size,
@@ -85,7 +98,13 @@ function growthSteps({ client, declared }: Planning, present: readonly KnownTopi
   });
   return stepsOf(growing, {
     changeOf: ({ name, before, count }) => {
-      return { action: 'change', kind: 'topic', name, details: [`partitions: ${before} -> ${count}`] };
+      return {
+        action: 'change',
+        kind: 'topic',
+        name,
+        details: [`partitions: ${before} -> ${count}`, 'keys get other partitions, so their order is lost'],
+        isIrreversible: true,
+      };
     },
     send: async (some, validateOnly) => {
       const topics = some.map(({ name, count }) => ({ name, count, assignments: null }));
@@ -103,7 +122,13 @@ function growthSteps({ client, declared }: Planning, present: readonly KnownTopi
 
 function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
   return stepsOf(topics, {
-    changeOf: ({ name }) => ({ action: 'remove', kind: 'topic', name, details: ['with all its records'] }),
+    changeOf: ({ name }) => ({
+      action: 'remove',
+      kind: 'topic',
+      name,
+      details: ['with all its records'],
+      isIrreversible: true,
+    }),
     send: async (some) => {
       // By id: a topic that got the name while the user thought about the question was not shown.
       const request = { topics: some.map(({ id }) => ({ name: null, topicId: id })), timeoutMs };
@@ -118,7 +143,7 @@ export async function exportTopics({ client }: Sources): Promise<object> {
   const all = await client.admin.allTopics();
   const topics = await withTargetReplicas(
     client,
-    all.filter((topic) => !isOfServers(topic)),
+    all.filter((topic) => !isServerTopic(topic)),
   );
   const settings = await ownSettings(
     client,

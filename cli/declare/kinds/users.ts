@@ -3,8 +3,9 @@ import type { Client } from '../../../client/client.ts';
 import { alterCredentials, describeCredentials } from '../../../client/scram-credentials.ts';
 import { type ScramMechanism, scramIterations } from '../../../engine/security/sasl/mechanisms.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import type { DeclaredUser } from '../declared.ts';
+import type { Declared, DeclaredUser } from '../declared.ts';
 import { byName, type Planning, type Sources, type Step } from '../steps.ts';
+import { type Protection, protectedFlag, protectionOfUsers } from './protected-users.ts';
 
 /** The iterations of each mechanism that a user has. */
 type Credentials = ReadonlyMap<ScramMechanism, number>;
@@ -27,11 +28,19 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
   const steps: Step[] = [];
   for (const [name, user] of declared.users)
     steps.push(...(await settingSteps(name, user, present.get(name), planning)));
+  let protection: Protection | undefined;
   for (const [name, credentials] of present) {
-    const others = [...credentials.keys()].filter((each) => !declared.users.get(name)?.mechanisms.includes(each));
+    const others = [...credentials.keys()].filter((each) => isUndeclared(declared, name, each));
     if (others.length === 0) continue;
+    protection ??= await protectionOfUsers(planning, [...present.keys()]);
+    const reason = protection(`User:${name}`);
+    if (reason !== undefined) {
+      planning.noteKept(`user ${name} stays, because ${reason}; ${protectedFlag} removes it`);
+      continue;
+    }
+    const details = others.map((each) => `${each.name}: with its password`);
     steps.push({
-      changes: [{ action: 'remove', kind: 'user', name, details: others.map((each) => each.name) }],
+      changes: [{ action: 'remove', kind: 'user', name, details, isIrreversible: true }],
       // Brokers take one change of a user in a request.
       carryOut: async () => {
         for (const each of others) await alterCredentials(client, name, { remove: [each] });
@@ -39,6 +48,12 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
     });
   }
   return steps;
+}
+
+function isUndeclared({ users, complete, keptPrincipals }: Declared, name: string, mechanism: ScramMechanism): boolean {
+  if (users.get(name)?.mechanisms.includes(mechanism) || keptPrincipals.has(`User:${name}`)) return false;
+  // Strimzi manages only this mechanism.
+  return complete.has('users') || mechanism.name === 'SCRAM-SHA-512';
 }
 
 async function settingSteps(

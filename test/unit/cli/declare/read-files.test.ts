@@ -213,3 +213,15 @@ test('a damaged file is read or refused, and never ends the command otherwise', 
     { numRuns: 200 },
   );
 });
+
+test('a JSON file in a folder that declares something casts doubt on a prune, and a schema does not', () => {
+  const folder = makeTempDir();
+  writeFileSync(join(folder, 'a.yaml'), 'topics: {a: }');
+  writeFileSync(join(folder, 'b.json'), '{"topics": {"b": {}}}');
+  writeFileSync(join(folder, 'schema.json'), '{"type": "object"}');
+  assert.deepEqual(
+    readFiles([folder]).doubts.map((text) => /\w+\.json is not read/.exec(text)?.[0]),
+    ['b.json is not read'],
+  );
+  assert.deepEqual(readFiles([folder, join(folder, 'b.json')]).doubts, []);
+});

@@ -9,6 +9,7 @@ import { measureLoad } from '../../client/load.ts';
 import { quorumRequest } from '../../client/quorum.ts';
 import { listReassignments } from '../../client/reassignments.ts';
 import { isLoopback } from '../../engine/base/host-address.ts';
+import { millraceKeys } from '../../engine/metadata/config/definitions.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '../../engine/protocol/generated/describe-configs-response.js';
 import type { Bundle } from './bundle.ts';
@@ -47,7 +48,7 @@ async function addBroker(bundle: Bundle, client: Client, node: number, host: str
   const addConfig = async (): Promise<void> => {
     await add(`${folder}/config.json`, async () => {
       const [configs = []] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
-      listener = configs.find(({ name }) => name === 'millrace.metrics.listener')?.value;
+      listener = metricsListenerIn(configs);
       return withoutDefaults(configs);
     });
     await addPages(bundle, folder, () => metricsAddress(listener, host), { nodeId: node, clusterId });
@@ -75,6 +76,15 @@ function withoutDefaults(
     source === undefined ? each.configSource !== configSource.default : each.configSource === source,
   );
   return Object.fromEntries(set.map(({ name, value, isSensitive }) => [name, isSensitive ? hidden : value]).sort());
+}
+
+/** DescribeConfigs lists Millrace's own keys only where they are set. */
+export function metricsListenerIn(
+  configs: readonly Pick<DescribeConfigsResourceResult, 'name' | 'value'>[],
+): string | null {
+  const key = millraceKeys.get('millrace.metrics.listener')!;
+  const found = configs.find(({ name }) => name === key.name);
+  return found === undefined ? String(key.defaultValue) : found.value;
 }
 
 /** Where this machine reaches the metrics of a broker that clients know as `host`. Throws if it cannot. */

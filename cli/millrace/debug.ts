@@ -19,17 +19,22 @@ export function addDebug(program: Command, context: Context): void {
     .description('help with finding a fault')
     .command('bundle')
     .description('writes one file with the state of the cluster, for a bug report; it has no records and no secrets')
-    .option('--out <file>', 'a new .tar.gz file (default: millrace-debug-TIME.tar.gz)')
+    .option('--out <file>', 'a new .tar.gz file, or - for standard output (default: millrace-debug-TIME.tar.gz)')
     .option('--config <file>', "a node's properties on this machine; adds them and a list of its files", collect)
     .option('--log <file>', "a node's output on this machine; adds the end of it", collect)
     .option('--metrics <url>', 'the metrics listener of a node that is no running broker', collect)
     .action(async (options: BundleOptions, command: Command) => {
       const { out = `millrace-debug-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz` } = options;
+      if (out === '-') {
+        const bundle = await gather(options, command, context);
+        context.streams.stdout.write(bundle.toArchive(Date.now()));
+        return tellMissing(bundle, context);
+      }
       const file = create(out);
       try {
         const bundle = await gather(options, command, context);
         writeFileSync(file, bundle.toArchive(Date.now()));
-        for (const line of bundle.missingLines()) context.streams.stderr.write(`left out ${cellText(line)}\n`);
+        tellMissing(bundle, context);
         context.say(`wrote ${out} with ${bundle.fileCount} parts. It names hosts, users, topics and groups.`);
         if (options.log === undefined) context.say("It has no node's log: --log FILE adds one.");
       } catch (error) {
@@ -41,12 +46,18 @@ export function addDebug(program: Command, context: Context): void {
     });
 }
 
+function tellMissing(bundle: Bundle, context: Context): void {
+  for (const line of bundle.missingLines()) context.streams.stderr.write(`left out ${cellText(line)}\n`);
+}
+
 /** Made first, so that a wrong name is refused before the cluster is asked. */
 function create(path: string): number {
   try {
     return openSync(path, 'wx', 0o600);
   } catch (error) {
-    throw new CommandError(`Cannot create ${path}: ${(error as Error).message}`);
+    throw new CommandError(
+      `Cannot create ${path}: ${(error as Error).message}. \`--out -\` writes to standard output.`,
+    );
   }
 }
 

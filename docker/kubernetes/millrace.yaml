@@ -75,6 +75,8 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app.kubernetes.io/name: millrace}
       containers:

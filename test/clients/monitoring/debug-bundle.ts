@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { type TestContext, test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { run } from '../../../cli/millrace.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -115,4 +119,13 @@ test('a bundle replaces no file, and leaves none after a mistake', async (t) => 
   writeFileSync(out, 'mine');
   assert.match((await millrace('debug', 'bundle', '--out', out)).stderr, /Cannot create .*EEXIST/);
   assert.equal(readFileSync(out, 'utf8'), 'mine');
+});
+
+test('a bundle can go to standard output, for a read-only container', async () => {
+  const chunks: Buffer[] = [];
+  const stdout = new PassThrough().on('data', (chunk: Buffer) => chunks.push(chunk));
+  const streams = { stdin: Readable.from([]), stdout, stderr: new PassThrough().resume() };
+  assert.equal(await run(['debug', 'bundle', '--out', '-', '--server', cluster.bootstrap(1)], streams), 0);
+  await finished(stdout.end());
+  assert.match(gunzipSync(Buffer.concat(chunks)).toString(), /millrace-debug\/cluster\.json/);
 });

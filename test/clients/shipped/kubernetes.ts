@@ -67,6 +67,15 @@ describe('the manifests for Kubernetes', () => {
     assert.equal(/newTag: (.*)/.exec(readSource('docker/kubernetes/kustomization.yaml'))![1], manifest.version);
   });
 
+  test('do not count tainted machines in a spread that can keep a pod pending', () => {
+    const { topologySpreadConstraints } = set.spec.template.spec as unknown as Record<string, Record<string, string>[]>;
+    const strict = topologySpreadConstraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
+    assert.deepEqual(
+      strict.map(({ nodeTaintsPolicy }) => nodeTaintsPolicy),
+      ['Honor'],
+    );
+  });
+
   test('make a cluster whose pods stop cleanly, and come back at other addresses with their records', async (t) => {
     if (!requireImage(t)) return;
     const pods = new Pods(t, sharedImage(), set, { 'millrace-cluster/id': clusterId });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeKeys } from '#engine/metadata/config/definitions.ts';
-import { metricsAddress } from '../../../../cli/debug-bundle/cluster-parts.ts';
+import { metricsAddress, metricsListenerIn } from '../../../../cli/debug-bundle/cluster-parts.ts';
 import { logTail } from '../../../../cli/debug-bundle/local-parts.ts';
 import { Secrets } from '../../../../cli/debug-bundle/secrets.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
@@ -61,4 +61,9 @@ test("a broker's metrics are looked for at its own host, and never at this machi
   assert.equal(metricsAddress('http://127.0.0.1:9644', 'localhost'), 'http://127.0.0.1:9644');
   assert.throws(() => metricsAddress('http://127.0.0.1:9644', 'b1.example.com'), /run the command there/);
   assert.throws(() => metricsAddress('', 'localhost'), /names no address/);
+});
+
+test('a broker that does not list its metrics listener has the default one', () => {
+  assert.equal(metricsListenerIn([]), 'http://127.0.0.1:9644');
+  assert.equal(metricsListenerIn([{ name: 'millrace.metrics.listener', value: '' }]), '');
 });

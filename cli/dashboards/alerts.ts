@@ -135,6 +135,34 @@ export const alerts: readonly Alert[] = [
     action: 'Run `millrace status`, which says why.',
   },
   {
+    name: 'MillraceTierSegmentsUnlisted',
+    severity: 'critical',
+    expression: 'millrace_tier_unlisted_offsets{topic!=""} > 0',
+    forMinutes: 1,
+    summary:
+      '{{ $value }} offsets of {{ $labels.topic }} cannot be read, because __remote_log_metadata has lost their segments.',
+    action: 'Run `millrace remote rebuild`, which lists the segments again from the bucket.',
+  },
+  {
+    name: 'MillraceLogDamaged',
+    severity: 'critical',
+    // A log that is found damaged at a start is counted before the first scrape.
+    expression:
+      'increase(millrace_damaged_logs_total[10m]) > 0 or (millrace_damaged_logs_total > 0 unless millrace_damaged_logs_total offset 10m)',
+    forMinutes: 0,
+    summary: 'A log on {{ $labels.instance }} has lost records, because its files were removed or truncated.',
+    action: 'Run `millrace status` to see whether the replica was refilled, and find out what changed its files.',
+  },
+  {
+    name: 'MillraceLeaderLostRecords',
+    severity: 'critical',
+    expression: 'increase(millrace_refused_truncations_total[5m]) > 0',
+    forMinutes: 0,
+    summary: 'A follower on {{ $labels.instance }} has committed records that its leader has lost.',
+    action:
+      'Stop the leader that the log of this node names, and elect the follower. Do not restart the follower first.',
+  },
+  {
     name: 'MillraceBackupLate',
     severity: 'critical',
     // The look back keeps the alert alive when the command is dead and reports nothing.

@@ -56,6 +56,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'millrace remote check config/server.properties',
     'millrace remote check config/server.properties --repair',
   ],
+  'millrace remote rebuild': ['millrace remote rebuild config/server.properties --dry-run'],
   'millrace dlq list': ['millrace dlq list', 'millrace dlq list dlq.billing --group billing'],
   'millrace dlq show': ['millrace dlq show dlq.billing 0:17'],
   'millrace dlq replay': ['millrace dlq replay dlq.billing 0:17 0:18', 'millrace dlq replay dlq.billing --all'],

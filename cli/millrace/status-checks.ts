@@ -1,6 +1,9 @@
 /** The checks whose findings `millrace status` prints as warnings. */
 import type { Client } from '../../client/client.ts';
 import type { Obstacle } from '../doctor/advice.ts';
+import { unfinishedRestores } from '../restore/unfinished.ts';
+import { offlineReplicas } from './replica-status.ts';
+import { remoteMetadataReplication } from './tier-status.ts';
 
 export interface StatusCheck {
   /** Completes the sentence "Could not check …". */
@@ -9,4 +12,8 @@ export interface StatusCheck {
   readonly run: (client: Client) => Promise<Obstacle[]>;
 }
 
-export const statusChecks: readonly StatusCheck[] = [];
+export const statusChecks: readonly StatusCheck[] = [
+  { subject: 'offline replicas', run: offlineReplicas },
+  { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
+  { subject: 'unfinished restores', run: unfinishedRestores },
+];

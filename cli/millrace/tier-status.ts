@@ -2,6 +2,8 @@ import type { Client } from '../../client/client.ts';
 import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import { remoteMetadataPartitions } from '../../client/remote-metadata.ts';
 import { readTierStatus } from '../../client/tier-status.ts';
+import { remoteMetadataTopic } from '../../engine/metadata/image/states.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
 import { type TierProblem, type TierStatus, tierTroubles } from '../../engine/protocol/tier-report.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import type { Row } from './context.ts';
@@ -16,6 +18,8 @@ const advices: Readonly<Record<string, string>> = {
   unreachable: 'Check that the store runs, and that the broker can reach it.',
   missing: 'Run `millrace remote check` to see which objects are gone.',
   damaged: 'Run `millrace remote check`; the store loses or changes what it is given.',
+  unlisted:
+    'Run `millrace remote rebuild` to list the segments again. If their objects are gone, accept the loss with kafka-delete-records.sh.',
   refused: 'Check the rsm.config keys of the broker.',
 };
 
@@ -50,4 +54,16 @@ function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem
     what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
     advice: `${advices[reason] ?? "The broker's log has more."} The broker keeps trying.`,
   };
+}
+
+/** The topic keeps the replication factor that it got when the cluster was smaller. */
+export async function remoteMetadataReplication(client: Client): Promise<Obstacle[]> {
+  if ((await remoteMetadataPartitions(client)) === 0) return [];
+  const { partitions } = await client.admin.topic(remoteMetadataTopic);
+  const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
+  const replicaCount = Math.min(...partitions.map(({ replicas }) => replicas.length));
+  const wanted = Math.min(3, brokers.length);
+  if (replicaCount >= wanted) return [];
+  const what = `${remoteMetadataTopic} has a replication factor of ${replicaCount}, and tiered segments cannot be read without it.`;
+  return [{ what, advice: `Raise it to ${wanted} with kafka-reassign-partitions.sh.` }];
 }

@@ -1,38 +1,19 @@
 // `millrace remote check`.
 import type { Client } from '../../client/client.ts';
-import { readCatalogue, remoteMetadataPartitions } from '../../client/remote-metadata.ts';
-import { StoreError } from '../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../engine/base/segment-store.ts';
 import { DirectoryStore } from '../../engine/buckets/directory-store.ts';
-import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
-import { StoreSettingsError } from '../../engine/buckets/store-settings.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
 import { folders } from '../backup/place.ts';
 import { sizeText } from '../balance/explain.ts';
 import { CommandError } from '../kit/command-error.ts';
-import { readPropertiesFile } from '../kit/properties-file.ts';
-import { type CommonOptions, type Context, keyAndValue, printable } from '../millrace/context.ts';
-import { type Comparison, compare, repair, type Stray, type TierView } from './compare.ts';
+import { type CommonOptions, type Context, printable } from '../millrace/context.ts';
+import { type Comparison, compare, keepNeeded, repair, type Stray } from './compare.ts';
+import { findGaps, gapText } from './gaps.ts';
+import { livePartitions, type StoreOptions, viewOf, withStore } from './tier-view.ts';
 
-export interface CheckOptions {
+export interface CheckOptions extends StoreOptions {
   readonly repair?: true;
   /** Minutes. */
   readonly olderThan: number;
-  readonly claim?: readonly string[];
-  readonly override?: readonly string[];
-}
-
-async function viewOf(client: Client): Promise<TierView> {
-  // Without the list, every object would look like an orphan.
-  if ((await remoteMetadataPartitions(client)) === 0) {
-    throw new CommandError('The topic __remote_log_metadata is not there: no topic is tiered, or access is denied.');
-  }
-  const catalogue = await readCatalogue(client);
-  const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
-  const topics = (await client.admin.allTopics()).map(({ id, name, partitions }) => {
-    return [id, { name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) }] as const;
-  });
-  return { clusterId: clusterId ?? '', topics: new Map(topics), catalogue };
 }
 
 /** A backup keeps its segments under the names that they have in the tier. */
@@ -54,13 +35,15 @@ export async function check(
   options: CheckOptions & Pick<CommonOptions, 'format'>,
   context: Context,
 ): Promise<void> {
-  const properties = new Map([...readPropertiesFile(file), ...(options.override ?? []).map(keyAndValue)]);
   const rules = { quietSinceMs: Date.now() - options.olderThan * 60_000, claimedTopicIds: new Set(options.claim) };
-  let store: SegmentStore | undefined;
-  try {
-    store = openSegmentStore(properties, process.env, 'existing');
+  await withStore(file, options, async (store) => {
     if (options.repair) await refuseBackup(store);
-    const comparison = await compare(store, () => viewOf(client), rules);
+    const compared = await compare(store, () => viewOf(client), rules);
+    const withStrays = livePartitions(
+      compared.view,
+      compared.strays.map(({ segment }) => segment),
+    );
+    const comparison = keepNeeded(compared, await findGaps(client, withStrays));
     for (const id of rules.claimedTopicIds) {
       if (comparison.strays.some(({ segment }) => segment.topicId === id)) continue;
       context.streams.stderr.write(`--claim ${printable(id)}: no unlisted object has this topic id\n`);
@@ -69,17 +52,12 @@ export async function check(
     const address = store.objects.address + store.prefix;
     (options.format === 'json' ? printJson : printText)(address, comparison, options.repair === true, context);
     const hasOrphans = !options.repair && comparison.strays.some(({ standing }) => standing === 'orphan');
-    if (hasOrphans || comparison.losses.length > 0) context.status = 1;
-  } catch (error) {
-    if (error instanceof StoreError || error instanceof StoreSettingsError) throw new CommandError(error.message);
-    throw error;
-  } finally {
-    store?.objects.close();
-  }
+    if (hasOrphans || comparison.losses.length + comparison.gaps.length > 0) context.status = 1;
+  });
 }
 
 function printJson(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {
-  const { losses, strays, ...counts } = comparison;
+  const { losses, strays, gaps, segmentCount, sizeBytes, busyCount } = comparison;
   const missing = losses.map(({ segment: { topic, partition, startOffset, endOffset }, keys }) => {
     return { topic, partition, startOffset, endOffset, keys };
   });
@@ -87,14 +65,14 @@ function printJson(address: string, comparison: Comparison, isRepaired: boolean,
     const isRemoved = isRepaired && standing === 'orphan';
     return { standing, topic, topicId, key, sizeBytes, isUpload: upload !== null, isRemoved };
   });
-  context.say(JSON.stringify({ address, ...counts, missing, unlisted }, null, 2));
+  context.say(JSON.stringify({ address, segmentCount, sizeBytes, busyCount, missing, unlisted, gaps }, null, 2));
 }
 
 /** The text names so many segments with missing objects; JSON has all. */
 const shownLossCount = 20;
 
 function printText(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {
-  const { segmentCount, sizeBytes, busyCount, losses, strays } = comparison;
+  const { segmentCount, sizeBytes, busyCount, losses, strays, gaps } = comparison;
   context.say(
     `${address}: ${segmentCount} segments, ${sizeText(sizeBytes)}; ${busyCount} more are being copied or deleted`,
   );
@@ -104,6 +82,7 @@ function printText(address: string, comparison: Comparison, isRepaired: boolean,
   }
   if (losses.length > shownLossCount)
     context.say(`missing: objects of ${losses.length - shownLossCount} more segments`);
+  for (const gap of gaps.slice(0, shownLossCount)) context.say(`not listed: ${gapText(gap)}`);
   const rowOf = (group: readonly Stray[]) => ({
     finding: isRepaired && group[0].standing === 'orphan' ? 'removed' : group[0].standing,
     topic: group[0].segment.topic,
@@ -117,11 +96,12 @@ function printText(address: string, comparison: Comparison, isRepaired: boolean,
   const has = (standing: Stray['standing']) => strays.some((stray) => stray.standing === standing);
   if (has('orphan') && !isRepaired)
     context.say('orphan: the cluster wrote it and no longer needs it; --repair removes it');
+  if (has('needed')) context.say('needed: it may hold records that are not listed; run `millrace remote rebuild`');
   if (has('recent')) context.say('recent: not listed, but younger than --older-than');
   if (has('foreign')) {
     context.say(
       "foreign: of another cluster, of a deleted topic, or written by Apache Kafka; --claim TOPIC-ID makes it this cluster's",
     );
   }
-  if (losses.length === 0 && !has('orphan')) context.say('Nothing is missing, and there are no orphans.');
+  if (losses.length + gaps.length === 0 && !has('orphan')) context.say('Nothing is missing, and there are no orphans.');
 }

@@ -3,7 +3,8 @@ import { listAll, type ObjectInfo, type UnfinishedUpload } from '../../engine/ba
 import { hasSegmentMark } from '../../engine/base/segment-mark.ts';
 import type { SegmentName, SegmentStore } from '../../engine/base/segment-store.ts';
 import type { Catalogue } from '../../engine/remote/catalogue.ts';
-import { type RemoteSegment, segmentState } from '../../engine/remote/segment-metadata.ts';
+import { type RemoteSegment, segmentState, tieredKey } from '../../engine/remote/segment-metadata.ts';
+import type { Gap } from './gaps.ts';
 
 export interface TierView {
   readonly clusterId: string;
@@ -21,10 +22,11 @@ export interface CheckRules {
 
 /**
  * - `orphan`: this cluster wrote it, and no longer knows it. Only these may be removed.
+ * - `needed`: this cluster wrote it for a partition whose records are not all listed.
  * - `recent`: it would be an orphan if it were older.
  * - `foreign`: nothing proves that this cluster wrote it.
  */
-export type Standing = 'orphan' | 'recent' | 'foreign';
+export type Standing = 'orphan' | 'needed' | 'recent' | 'foreign';
 
 /** An object or an unfinished upload of a segment that the cluster does not list. */
 export interface Stray {
@@ -48,6 +50,9 @@ export interface Comparison {
   readonly busyCount: number;
   readonly losses: readonly Loss[];
   readonly strays: readonly Stray[];
+  readonly gaps: readonly Gap[];
+  /** The cluster after the bucket was listed. */
+  readonly view: TierView;
 }
 
 function* segmentsOf({ catalogue }: TierView): Generator<RemoteSegment> {
@@ -91,6 +96,8 @@ export async function compare(
     busyCount: [...segmentsOf(after)].filter(({ state }) => state !== segmentState.copyFinished).length,
     losses: lacking.filter(({ segment }) => stateIn(after, segment) === segmentState.copyFinished),
     strays: straysOf(store, listed.values(), uploads, [before, after], rules),
+    gaps: [],
+    view: after,
   };
 }
 
@@ -129,10 +136,20 @@ function straysOf(
 }
 
 /** The mark alone is no proof for a deleted topic: clusters that are made from one template share their id. */
-function isWrittenBy({ clusterId, topics }: TierView, segment: SegmentName): boolean {
+export function isWrittenBy({ clusterId, topics }: TierView, segment: SegmentName): boolean {
   const topic = topics.get(segment.topicId);
   const leaderEpoch = topic?.name === segment.topic ? topic.leaderEpochs[segment.partition] : undefined;
   return leaderEpoch !== undefined && hasSegmentMark(segment.segmentId, clusterId, leaderEpoch);
+}
+
+/** An object that the list lacks is no orphan while the list lacks records of its partition. */
+export function keepNeeded(comparison: Comparison, gaps: readonly Gap[]): Comparison {
+  const incomplete = new Set(gaps.map(tieredKey));
+  const strays = comparison.strays.map((stray): Stray => {
+    const isNeeded = stray.standing !== 'foreign' && incomplete.has(tieredKey(stray.segment));
+    return isNeeded ? { ...stray, standing: 'needed' } : stray;
+  });
+  return { ...comparison, strays, gaps };
 }
 
 /** Removes the orphans. */

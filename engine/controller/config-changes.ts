@@ -7,6 +7,7 @@ import { type ApiError, apiError, isError } from './api-error.ts';
 import { brokerLayers, type DecisionContext } from './decision.ts';
 import { controllerLimits } from './limits.ts';
 import { clearElrRecord, configRecord } from './records.ts';
+import { configChangeProblem } from './remote-metadata-guard.ts';
 import { topicNameProblem } from './topic-names.ts';
 
 export interface ConfigChange {
@@ -97,6 +98,9 @@ function recordsFor(
     }
     const problem = name === cordonedLogDirs ? cordonProblem(context, resource, before, after) : null;
     if (problem !== null) return apiError(errorCode.INVALID_CONFIG, problem);
+    const isChanged = resource.type === configResourceType.topic && !creating && before !== after;
+    const guarded = isChanged ? configChangeProblem(resource.name, name, after) : null;
+    if (guarded !== null) return apiError(errorCode.INVALID_CONFIG, guarded);
     // Brokers get each change of theirs, because files that a value names may be new (key stores).
     if (before === after && resource.type !== configResourceType.broker) continue;
     if (after !== null && after.length > controllerLimits.configValueLength) return tooLong;

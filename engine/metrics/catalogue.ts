@@ -45,6 +45,7 @@ kafka_server_brokertopicmetrics_remotedeletelagbytes | gauge | topic | Bytes in 
 kafka_server_brokertopicmetrics_remotedeletelagsegments | gauge | topic | The number of segments that wait to be deleted.
 kafka_server_brokertopicmetrics_remotelogsizebytes | gauge | topic | Bytes in tiered storage, of the partitions that this node leads.
 kafka_server_brokertopicmetrics_remotelogmetadatacount | gauge | topic | Segments in tiered storage, of the partitions that this node leads.
+millrace_tier_unlisted_offsets | gauge | topic | Offsets that are neither on disk nor in a segment that __remote_log_metadata lists, in the partitions that this node leads.
 millrace_tier_failing | gauge | work | 1 while a kind of work on tiered storage fails: copy, delete, read or metadata. The command millrace status says why.
 millrace_tier_copy_throttled_seconds_total | counter | | Time that copies have waited for remote.log.manager.copy.max.bytes.per.second.
 kafka_network_requestmetrics_requests_total | counter | request, version | Requests begun, by API and version. A Fetch also counts as FetchConsumer or FetchFollower, here and in the times.

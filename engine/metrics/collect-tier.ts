@@ -19,6 +19,7 @@ const names: Readonly<Record<keyof TierFigures, string>> = {
   deleteLagSegments: 'kafka_server_brokertopicmetrics_remotedeletelagsegments',
   sizeBytes: 'kafka_server_brokertopicmetrics_remotelogsizebytes',
   segmentCount: 'kafka_server_brokertopicmetrics_remotelogmetadatacount',
+  unlistedOffsets: 'millrace_tier_unlisted_offsets',
 };
 
 /** What the thread for tiered storage last reported. */

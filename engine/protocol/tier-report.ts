@@ -13,7 +13,7 @@ export const tierTroubles: Readonly<Record<TierWork, string>> = {
 
 export interface TierProblem {
   readonly work: TierWork;
-  /** A StoreFailure, or `other`. */
+  /** A StoreFailure, `unlisted` (records are in no listed segment), or `other`. */
   readonly reason: string;
   readonly message: string;
   /** Wall clock of the first failure. */
@@ -42,6 +42,7 @@ export const tierGauges = [
   'deleteLagSegments',
   'sizeBytes',
   'segmentCount',
+  'unlistedOffsets',
 ] as const;
 export type TierGauge = (typeof tierGauges)[number];
 

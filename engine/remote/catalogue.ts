@@ -1,15 +1,22 @@
 import type { RemoteEvent } from './metadata-records.ts';
 import { partitionDeletion } from './metadata-records.ts';
+import { type OffsetRange, withRange } from './missing-offsets.ts';
 import { PartitionCatalogue } from './partition-catalogue.ts';
-import { type TieredPartition, tieredKey } from './segment-metadata.ts';
+import { segmentState, type TieredPartition, tieredKey } from './segment-metadata.ts';
 
 /** All segments in the tier, as the records of `__remote_log_metadata` describe them. */
 export class Catalogue {
   private readonly byKey = new Map<string, PartitionCatalogue>();
+  private readonly deleted = new Map<string, readonly OffsetRange[]>();
 
   /** Undefined if the partition has no segments in the tier. The object is valid until its last segment is deleted. */
   of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalogue | undefined {
     return this.byKey.get(tieredKey(partition));
+  }
+
+  /** The offsets of finished segments whose deletion was replayed, ascending. */
+  deletedRanges(partition: Omit<TieredPartition, 'topic'>): readonly OffsetRange[] {
+    return this.deleted.get(tieredKey(partition)) ?? [];
   }
 
   partitions(): MapIterator<PartitionCatalogue> {
@@ -25,10 +32,15 @@ export class Catalogue {
       partition.add(segment, recordOffset);
     } else if (event.kind === 'change') {
       const partition = this.of(event);
+      const known = partition?.get(event.segmentId);
+      if (known?.state === segmentState.copyFinished && event.state === segmentState.deleteStarted) {
+        this.deleted.set(tieredKey(event), withRange(this.deletedRanges(event), known));
+      }
       partition?.change(event.segmentId, event);
       if (partition?.segments.length === 0) this.forget(event);
     } else if (event.kind === 'partition' && event.state === partitionDeletion.finished) {
       this.forget(event);
+      this.deleted.delete(tieredKey(event));
     }
   }
 

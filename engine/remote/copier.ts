@@ -1,4 +1,4 @@
-import { type ByteStream, StoreError } from '../base/object-store.ts';
+import { type ByteStream, readAll, StoreError } from '../base/object-store.ts';
 import { markedSegmentId } from '../base/segment-mark.ts';
 import { formatEpochs } from '../log/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
@@ -31,6 +31,7 @@ export class Copier {
   private readonly remover: Remover;
   private readonly slots: Slots;
   private readonly pace: Pace;
+  private hasReadRange = false;
 
   constructor(parts: TierParts, remover: Remover) {
     const { settings, clock } = parts;
@@ -109,7 +110,20 @@ export class Copier {
       if ((await store.objects.head(key, watchdog)) !== null) continue;
       throw new StoreError('damaged', `${store.objects.address}${key} was written, but is not there`);
     }
+    if (!this.hasReadRange) await this.readRange(finished, watchdog);
     return finished;
+  }
+
+  /** Consumers are served from ranges of objects, which not every server can send. */
+  private async readRange(segment: RemoteSegment, watchdog: Watchdog): Promise<void> {
+    const { store } = this.parts;
+    const what = `${store.objects.address}${store.keysOf(segment)[0]}`;
+    const startBytes = segment.sizeBytes >> 1;
+    const range = { startBytes, endBytes: Math.min(startBytes + 1, segment.sizeBytes) };
+    const bytes = await readAll(store.fetch(segment, range, watchdog), 1, `A range of ${what}`);
+    if (bytes.length !== range.endBytes - startBytes)
+      throw new StoreError('damaged', `A range of ${what} came back empty`);
+    this.hasReadRange = startBytes > 0;
   }
 
   /** Only this broker could finish the copy, so it may also delete it. */

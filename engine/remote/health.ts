@@ -2,6 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { StoreError } from '../base/object-store.ts';
 import { type TierProblem, type TierWork, tierTroubles } from '../protocol/tier-report.ts';
+import { UnlistedSegments } from './missing-offsets.ts';
 
 /** One kind of work logs a failure at most this often. */
 const logEveryMs = 60_000;
@@ -34,7 +35,8 @@ export class TierHealth {
     const failures = this.failures.get(work) ?? new Map<string, Failure>();
     this.failures.set(work, failures);
     const lastMs = this.clock.wallMs();
-    const reason = error instanceof StoreError ? error.reason : 'other';
+    const reason =
+      error instanceof StoreError ? error.reason : error instanceof UnlistedSegments ? 'unlisted' : 'other';
     const message = error instanceof Error ? error.message : String(error);
     const key = failures.has(subject) || failures.size < mostSubjects ? subject : '';
     failures.set(key, { sinceMs: failures.get(key)?.sinceMs ?? lastMs, lastMs, reason, message });

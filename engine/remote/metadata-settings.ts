@@ -25,7 +25,6 @@ export function metadataSettings({ values, originals }: BrokerConfig): MetadataS
   const partitionCount = whole('topic.num.partitions', 1) ?? 50;
   const givenFactor = whole('topic.replication.factor', 1);
   const givenInSync = whole('topic.min.isr', 1);
-  const retentionMs = whole('topic.retention.ms', -1) ?? -1;
   return {
     waitMs: whole('consume.wait.ms', 0) ?? 120_000,
     retryMs: whole('initialization.retry.interval.ms', 0) ?? 100,
@@ -36,7 +35,7 @@ export function metadataSettings({ values, originals }: BrokerConfig): MetadataS
         'min.insync.replicas': String(givenInSync ?? (replicationFactor >= 3 ? 2 : 1)),
         'remote.storage.enable': 'false',
         'retention.bytes': '-1',
-        'retention.ms': String(retentionMs),
+        'retention.ms': '-1',
         'segment.bytes': String(segmentBytes),
         'unclean.leader.election.enable': 'false',
       };

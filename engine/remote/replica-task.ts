@@ -5,6 +5,7 @@ import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
 import type { Link } from './link.ts';
 import { lostEpochs } from './lost-epochs.ts';
+import { missingRanges, type OffsetRange, overlap, UnlistedSegments } from './missing-offsets.ts';
 import type { ListedSegment } from './partition-catalogue.ts';
 import type { Remover } from './remover.ts';
 import { segmentState, type TieredPartition } from './segment-metadata.ts';
@@ -60,8 +61,8 @@ export class ReplicaTask {
       if (view !== null) await this.tell(view);
       return false;
     }
-    // The log start is raised over missing segments only if they are certainly missing.
-    const hasGap = firstReadableOffset(metadata.partition(view.term), view) > view.logStartOffset;
+    // A segment counts as missing or deleted only when the topic was read to its end.
+    const hasGap = missingRanges(metadata.partition(view.term), view, view.logStartOffset).length > 0;
     if (hasGap || view.term.leaderEpoch !== this.caughtUpEpoch) await metadata.catchUp(this.partition);
     this.caughtUpEpoch = view.term.leaderEpoch;
     const epochs = lostEpochs(metadata.partition(view.term), view);
@@ -73,20 +74,21 @@ export class ReplicaTask {
     if (logStartOffset > view.logStartOffset) {
       return this.link.call(services.raiseLogStart, { ...view.term, offset: logStartOffset });
     }
+    const missing = this.reportMissing(view);
     const isCopying = backlog.segmentCount > 0 && !view.rules.isCopyDisabled;
     if (!isCopying) {
       this.attempt.current = null;
       health.worked('copy', nameOf(this.partition));
     }
-    let doomed = this.doomed(view);
+    let doomed = this.doomed(view, missing);
     // A broker that is cut off may not have read that a copy was finished.
     if (doomed.some(({ state }) => state === segmentState.copyStarted)) {
       await metadata.catchUp(this.partition);
-      doomed = this.doomed(view);
+      doomed = this.doomed(view, missing);
     }
-    this.measure(view, backlog, doomed);
+    this.measure(view, backlog, doomed, missing);
     const hasMoreToDelete = await remover.remove(this.partition, doomed);
-    if (doomed.length > 0) this.measure(view, backlog, this.doomed(view));
+    if (doomed.length > 0) this.measure(view, backlog, this.doomed(view, missing), missing);
     else await trimmer.repeatOldRecords(view);
     return (isCopying && (await copier.copyNext(this.link, view, this.attempt))) || hasMoreToDelete;
   }
@@ -99,13 +101,24 @@ export class ReplicaTask {
 
   private logStartFor(view: services.LogView, { localOnlyBytes }: Backlog): number {
     const catalogue = this.parts.metadata.partition(this.partition);
-    const readable = firstReadableOffset(catalogue, view);
-    if (catalogue === undefined || readable > view.logStartOffset) return readable;
+    // An earlier leader may have deleted segments. The mere absence of a segment never moves the log start.
+    const proven = this.parts.metadata.provenLogStart(this.partition, view.logStartOffset);
+    const start = Math.min(proven, firstReadableOffset(catalogue, view));
+    if (catalogue === undefined || start > view.logStartOffset) return start;
     const throughOffset = tieredThrough(catalogue, view);
     return retainedFrom(catalogue, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
   }
 
-  private doomed(view: services.LogView): ListedSegment[] {
+  private reportMissing(view: services.LogView): OffsetRange[] {
+    const { metadata, health } = this.parts;
+    const name = nameOf(this.partition);
+    const missing = missingRanges(metadata.partition(this.partition), view, view.logStartOffset);
+    if (missing.length > 0) health.failed('read', new UnlistedSegments(name, missing[0]), name);
+    else health.worked('read', name);
+    return missing;
+  }
+
+  private doomed(view: services.LogView, missing: readonly OffsetRange[]): ListedSegment[] {
     const catalogue = this.parts.metadata.partition(this.partition);
     const nowMs = this.parts.clock.monotonicMs();
     const dangling = (catalogue?.segments ?? []).filter(
@@ -113,11 +126,20 @@ export class ReplicaTask {
     );
     const sinceMs = new Map(dangling.map(({ segmentId }) => [segmentId, this.danglingSinceMs.get(segmentId) ?? nowMs]));
     this.danglingSinceMs = sinceMs;
-    const abandoned = dangling.filter(({ segmentId }) => nowMs - sinceMs.get(segmentId)! >= graceMs(this.parts));
+    // The record that finished a copy may be among those that the topic has lost.
+    const mayBeNeeded = (segment: ListedSegment): boolean => missing.some((range) => overlap(range, segment));
+    const abandoned = dangling.filter(
+      (segment) => nowMs - sinceMs.get(segment.segmentId)! >= graceMs(this.parts) && !mayBeNeeded(segment),
+    );
     return catalogue === undefined ? [] : [...unneededSegments(catalogue, view), ...abandoned];
   }
 
-  private measure(view: services.LogView, backlog: Backlog, doomed: readonly ListedSegment[]): void {
+  private measure(
+    view: services.LogView,
+    backlog: Backlog,
+    doomed: readonly ListedSegment[],
+    missing: readonly OffsetRange[],
+  ): void {
     const catalogue = this.parts.metadata.partition(this.partition);
     const { isCopyDisabled } = view.rules;
     this.gauges = {
@@ -126,6 +148,7 @@ export class ReplicaTask {
       deleteLagBytes: doomed.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       deleteLagSegments: doomed.length,
       sizeBytes: catalogue?.sizeBytes ?? 0,
+      unlistedOffsets: missing.reduce((sum, { startOffset, endOffset }) => sum + endOffset + 1 - startOffset, 0),
       segmentCount: catalogue?.segments.length ?? 0,
     };
   }

@@ -11,6 +11,7 @@ import {
   remoteMetadataTopic,
 } from './metadata-records.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from './metadata-topic.ts';
+import { provenLogStart } from './missing-offsets.ts';
 import { pause } from './pace.ts';
 import type { PartitionCatalogue } from './partition-catalogue.ts';
 import type { TieredPartition } from './segment-metadata.ts';
@@ -65,6 +66,11 @@ export class TierMetadata {
   /** Undefined if the partition has no segments in the tier. Throws TierNotReady. */
   partition(partition: PartitionName): PartitionCatalogue | undefined {
     return this.catalogue.of(partition);
+  }
+
+  /** The offset from which the log must be readable: below it, segments were deleted. Throws TierNotReady. */
+  provenLogStart(partition: PartitionName, logStartOffset: number): number {
+    return provenLogStart(this.catalogue.deletedRanges(partition), logStartOffset);
   }
 
   /** The partition of the topic that has the events of `partition`. */

@@ -10,6 +10,7 @@ import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '../metadata/config/topic-config.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
+import { noRetention, remoteMetadataTopic } from '../metadata/image/states.ts';
 import type { TopicSettings } from '../replica/host.ts';
 import { throttledPartitions } from '../replica/throttle.ts';
 
@@ -104,7 +105,11 @@ export class ShardConfig {
     const generation = this.topics.generationOf(row);
     const known = this.settings.get(row);
     if (known !== undefined && known.generation === generation) return known.settings;
-    const settings = this.derive(this.decode(bytes));
+    const overrides = this.decode(bytes);
+    // Retention would delete the records of segments that are still needed. Brokers trim this topic themselves.
+    const settings = this.derive(
+      this.topics.nameOf(row) === remoteMetadataTopic ? new Map([...overrides, ...noRetention]) : overrides,
+    );
     this.settings.set(row, { generation, settings });
     return settings;
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { describeSegment } from '../../cli/remote/describe-segment.ts';
 import { connect } from '../../client/client.ts';
 import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
 import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
@@ -48,6 +49,14 @@ test('The check finds missing objects and orphans, and removes only orphans', as
     return partition?.segments.find(({ state }) => state === segmentState.copyFinished);
   });
   assert.match(await check(''), /: 1 segments.*\nNothing is missing, and there are no orphans/);
+
+  // `millrace remote rebuild` finds in the manifest what the list says.
+  const { brokerId, eventTimestampMs, recordOffset, ...listed } = segment;
+  const { topic, topicId, partition, startOffset, segmentId } = segment;
+  assert.partialDeepStrictEqual(
+    await describeSegment(store, { topic, topicId, partition, startOffset, segmentId }),
+    listed,
+  );
 
   await store.objects.delete(store.keysOf(segment)[1]);
   assert.match(await check('--repair', 1), /missing: orders-0, offsets 0 to 0: segments\/saved\/orders-.*\.indexes\n/);

@@ -133,9 +133,11 @@ withS3('Each failure has its reason, and only those that may pass are tried agai
     });
   }
   proxy.seen.length = 0;
-  proxy.fault = () => s3Error(503, 'SlowDown');
-  await assert.rejects(store.delete('k'), { reason: 'throttled' });
+  proxy.fault = () => s3Error(500, 'InternalError');
+  await assert.rejects(store.delete('k'), { reason: 'unreachable' });
   assert.equal(proxy.seen.length, 6);
+  proxy.fault = () => s3Error(503, 'SlowDown');
+  await assert.rejects(open({ 's3.api.call.timeout': '2000' }).delete('k'), { reason: 'throttled' });
   proxy.fault = () => ({ until: never });
   await assert.rejects(open({ 's3.api.call.timeout': '100' }).head('k'), {
     reason: 'unreachable',

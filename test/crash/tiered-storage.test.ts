@@ -9,6 +9,7 @@ import { describeConfigs, resourceType } from '../../client/describe-configs.ts'
 import { readTierStatus } from '../../client/tier-status.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { segmentState } from '../../engine/remote/segment-metadata.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
@@ -156,4 +157,37 @@ test('a compacted topic in the tier has the last value of each key, and its tomb
     if (read.at(-1) === 'd=1') break;
   }
   assert.deepEqual(read, ['b=1', 'a=2', 'c=1', 'b', 'c=3', 'd=1']);
+});
+
+test('the list of segments is protected, and is rebuilt from the store when it has lost its records', async () => {
+  const name = '__remote_log_metadata';
+  const topic = await create('unlisted', 1);
+  for (const count of [100, 50]) {
+    await topic.write(count);
+    await topic.leftDisk();
+  }
+  await topic.tidy();
+  const before = await topic.segments();
+  await assert.rejects(client.admin.deleteTopic(name), /lists the segments of tiered topics/);
+  await assert.rejects(new TieredTopic(client, name, store).set({ 'retention.ms': '1000' }), /must be -1/);
+
+  await client.admin.deleteRecords([0, 1, 2].map((partition) => ({ topic: name, partition, offset: -1 })));
+  // Brokers keep the list in memory.
+  for (const node of cluster.nodes.toReversed()) await node.stop();
+  await Promise.all(cluster.nodes.map((node) => node.start()));
+  const millrace = new MillraceHere(cluster.bootstrap(1));
+  const says = async (pattern: RegExp) => pattern.test(await millrace.run('status'));
+  await until(() => says(/lists no segment for offsets 0 to .*\nRun `millrace remote rebuild`/));
+  assert.equal(await topic.offset('earliest'), 0);
+  const { file } = cluster.node(1);
+  const checked = await millrace.run(`remote check ${file} --older-than 0 --repair`, 1);
+  assert.match(checked, /not listed: unlisted-0, offsets 0 to 149\n(.*\n)*needed +unlisted /);
+  assert.match(await millrace.run(`remote rebuild ${file} --dry-run`, 1), /unlisted-0: \d+ segments would be listed/);
+  assert.deepEqual(await topic.segments(), []);
+
+  await Promise.all([1, 2].map(() => millrace.run(`remote rebuild ${file}`)));
+  const described = ({ brokerId, eventTimestampMs, recordOffset, ...rest }: (typeof before)[number]) => rest;
+  assert.deepEqual((await topic.segments()).map(described), before.map(described));
+  await topic.assertReadable();
+  await until(async () => !(await says(/lists no segment/)));
 });

@@ -134,3 +134,25 @@ export function decodeManifest(bytes: Uint8Array, what: string): Manifest {
     throw new StoreError('damaged', `${what} is not a manifest: ${(error as Error).message}`);
   }
 }
+
+/** What the manifest repeats of the segment's entry in `__remote_log_metadata`. Throws StoreError. */
+export function decodeManifestDescription(bytes: Uint8Array, what: string) {
+  const { logBytes, indexes } = decodeManifest(bytes, what);
+  try {
+    const described = objectIn(JSON.parse(new TextDecoder().decode(bytes)), 'remoteLogSegmentMetadata');
+    const starts = objectIn(described, 'segmentLeaderEpochs');
+    const epochs = Object.keys(starts).map((epoch) => {
+      if (!/^\d{1,10}$/.test(epoch)) throw new Error('a leader epoch is not a number');
+      return { epoch: Number(epoch), startOffset: sizeIn(starts, epoch) };
+    });
+    return {
+      endOffset: sizeIn(described, 'endOffset'),
+      maxTimestampMs: sizeIn(described, 'maxTimestampMs', -1),
+      sizeBytes: logBytes,
+      epochs: epochs.sort((a, b) => a.epoch - b.epoch),
+      isTransactionIndexEmpty: indexes.transaction === null,
+    };
+  } catch (error) {
+    throw new StoreError('damaged', `${what} does not describe its segment: ${(error as Error).message}`);
+  }
+}

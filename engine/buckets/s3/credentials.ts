@@ -1,5 +1,5 @@
 // Where the keys for S3 come from. Files are read again now and then, so keys can be replaced while the broker runs.
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readAll, StoreError } from '../../base/object-store.ts';
@@ -8,7 +8,8 @@ import { PassingError, send } from './http.ts';
 import type { AwsCredentials } from './signature.ts';
 import { textOf } from './xml.ts';
 
-export type CredentialSource = () => Promise<AwsCredentials>;
+/** `hasExpired`: the server has refused the last credentials as expired, so they are loaded again. */
+export type CredentialSource = (hasExpired?: boolean) => Promise<AwsCredentials>;
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 const rereadMs = 10_000;
@@ -33,8 +34,8 @@ function renewed(load: () => Promise<Lease>, nowMs: () => number): CredentialSou
       return { ...lease, renewAtMs: nowMs() + rereadMs };
     }
   };
-  return async () => {
-    if (lease === null || nowMs() >= lease.renewAtMs) {
+  return async (hasExpired = false) => {
+    if (lease === null || hasExpired || nowMs() >= lease.renewAtMs) {
       loading ??= renew().finally(() => (loading = null));
       lease = await loading;
     }
@@ -83,21 +84,39 @@ export function fromEnvironment(env: Variables): CredentialSource | null {
   return found === null ? null : async () => found;
 }
 
+/** The entries of the sections with one of these names, in a file of AWS's tools. */
+function readSection(path: string, names: readonly string[]): Map<string, string> {
+  const entries = new Map<string, string>();
+  let section = '';
+  let isNested = false;
+  for (const raw of readText(path).split('\n')) {
+    const line = raw.trim();
+    const at = line.indexOf('=');
+    // The indented lines after a key without a value belong to that key.
+    if (isNested && /^\s/.test(raw)) continue;
+    isNested = at > 0 && at === line.length - 1;
+    if (line.startsWith('[')) section = line.slice(1, line.indexOf(']')).trim();
+    else if (names.includes(section) && at > 0) entries.set(line.slice(0, at).trim().toLowerCase(), line.slice(at + 1));
+  }
+  return entries;
+}
+
+/** The region of the profile in `~/.aws/config`. */
+export function profileRegion(env: Variables): string | undefined {
+  const path = env.AWS_CONFIG_FILE || join(env.HOME || homedir(), '.aws', 'config');
+  if (!existsSync(path) || !statSync(path).isFile()) return undefined;
+  const profile = env.AWS_PROFILE || 'default';
+  const names = profile === 'default' ? [profile, 'profile default'] : [`profile ${profile}`];
+  return readSection(path, names).get('region')?.trim();
+}
+
 /** A profile in `~/.aws/credentials`. Null if there is no such file and none was named. */
 export function fromProfile(env: Variables, nowMs = Date.now): CredentialSource | null {
   const path = env.AWS_SHARED_CREDENTIALS_FILE || join(env.HOME || homedir(), '.aws', 'credentials');
   if (!env.AWS_SHARED_CREDENTIALS_FILE && statSync(path, { throwIfNoEntry: false }) === undefined) return null;
   const profile = env.AWS_PROFILE || 'default';
   return reread(() => {
-    const entries = new Map<string, string>();
-    let section = '';
-    for (const line of readText(path)
-      .split('\n')
-      .map((each) => each.trim())) {
-      const at = line.indexOf('=');
-      if (line.startsWith('[')) section = line.slice(1, line.indexOf(']')).trim();
-      else if (section === profile && at > 0) entries.set(line.slice(0, at).trim().toLowerCase(), line.slice(at + 1));
-    }
+    const entries = readSection(path, [profile]);
     const [id, secret] = [entries.get('aws_access_key_id'), entries.get('aws_secret_access_key')];
     const found = credentialsOf(id, secret, entries.get('aws_session_token'));
     if (found === null) throw new StoreError('forbidden', `${path} has no keys for the profile ${profile}`);

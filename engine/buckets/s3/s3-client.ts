@@ -21,6 +21,8 @@ export interface S3Options {
   readonly checksCertificate: boolean;
   readonly sendsMd5: boolean;
   readonly storageClass: string | null;
+  /** Writes ask for SSE-KMS with this key. */
+  readonly kmsKeyId: string | null;
   readonly partBytes: number;
   readonly silenceMs: number;
   /** No try of a request begins later than this after the first. */
@@ -47,7 +49,10 @@ export interface S3Answer {
   readonly text: string;
 }
 
+/** A throttled request is not counted: S3 throttles for as long as it takes to scale. */
 const tryCount = 6;
+/** S3 refuses a signature whose time is 15 minutes off. */
+const maxSkewMs = 5 * 60_000;
 const firstWaitMs = 50;
 const maxWaitMs = 5000;
 /** A page of a thousand keys of the greatest length, all escaped, fits. */
@@ -63,6 +68,7 @@ function reasonOf(status: number, code: string): { reason: StoreFailure; passes:
   if (status === 429 || status === 503 || /^SlowDown/.test(code)) return { reason: 'throttled', passes: true };
   if (code === 'NoSuchKey' || code === 'NoSuchUpload') return { reason: 'missing', passes: false };
   if (/Digest|SHA256Mismatch|IncompleteBody/.test(code)) return { reason: 'damaged', passes: true };
+  if (code === 'ExpiredToken') return { reason: 'forbidden', passes: true };
   if (status === 412) return { reason: 'damaged', passes: false };
   if (status === 401 || status === 403 || /Token/.test(code)) return { reason: 'forbidden', passes: false };
   const passes = (status >= 500 && status !== 501) || status === 200 || status === 408;
@@ -104,7 +110,8 @@ export class Tries {
     if (!(error instanceof PassingError)) throw error;
     const ownMs = firstWaitMs * 2 ** this.failedCount++ * (1 + Math.random());
     const waitMs = Math.min(Math.max(ownMs, error.waitMs), maxWaitMs);
-    if (this.failedCount === tryCount || performance.now() + waitMs > this.startMs + this.retryForMs) {
+    const isLast = this.failedCount >= tryCount && error.reason !== 'throttled';
+    if (isLast || performance.now() + waitMs > this.startMs + this.retryForMs) {
       throw new StoreError(error.reason, `${error.message} (try ${this.failedCount})`);
     }
     await pause(waitMs, signal, what);
@@ -116,10 +123,16 @@ export class S3Client {
   private readonly agent: Agent;
   private readonly origin: URL;
   private readonly rootPath: string;
+  /** MD5 costs CPU time, so it is sent only once the bucket has asked for it. */
+  private sendsMd5: boolean;
+  /** How far the server's clock is ahead. */
+  private skewMs = 0;
+  private hasExpiredToken = false;
 
   /** `agent` replaces the pool of connections. */
   constructor(options: S3Options, agent?: Agent) {
     this.options = options;
+    this.sendsMd5 = options.sendsMd5;
     const { endpoint, bucket } = options;
     const pool = { keepAlive: true, maxFreeSockets: 32, timeout: idleMs };
     const tls = options.checksCertificate ? pool : { ...pool, rejectUnauthorized: false };
@@ -148,19 +161,37 @@ export class S3Client {
   async open(request: S3Request, signal: StopSignal | undefined): Promise<StreamedAnswer> {
     const { what, method, body = [] } = request;
     const { origin, agent, options } = this;
-    const credentials = await untilStopped(options.credentials(), signal, what);
+    const loading = options.credentials(this.hasExpiredToken);
+    this.hasExpiredToken = false;
+    const credentials = await untilStopped(loading, signal, what);
     const path = request.key === '' ? this.rootPath || '/' : `${this.rootPath}/${encodePath(request.key)}`;
     const query = encodeQuery(request.query ?? {});
     const own: Record<string, string> = { ...request.headers, host: origin.host };
-    if (options.sendsMd5 && request.body !== undefined) own['content-md5'] = digest('md5', body).toString('base64');
+    if (this.sendsMd5 && request.body !== undefined) own['content-md5'] = digest('md5', body).toString('base64');
     const bodyHash = digest('sha256', body).toString('hex');
-    const headers = sign({ method, path, query, headers: own, bodyHash }, credentials, options.region, new Date());
+    const signedAt = new Date(Date.now() + this.skewMs);
+    const headers = sign({ method, path, query, headers: own, bodyHash }, credentials, options.region, signedAt);
     if (method === 'PUT' || method === 'POST') headers['content-length'] = String(sizeOf(body));
     const target = query === '' ? path : `${path}?${query}`;
     const silenceMs = options.silenceMs * (request.isSlow ? slowFactor : 1);
     const answer = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
     if (answer.status < 300 || request.expects?.includes(answer.status)) return answer;
-    throw errorOf(what, await this.read(request, answer));
+    const refusal = await this.read(request, answer);
+    const error = errorOf(what, refusal);
+    const isAdapted = this.adaptTo(refusal, signedAt.getTime(), 'content-md5' in own || request.body === undefined);
+    throw isAdapted ? new PassingError(error.reason, error.message) : error;
+  }
+
+  /** True if the next try differs in what the server has refused. */
+  private adaptTo({ status, headers, text }: S3Answer, signedMs: number, hasMd5: boolean): boolean {
+    if (textOf(text, 'Code') === 'ExpiredToken') this.hasExpiredToken = true;
+    // The response to HEAD has no body that would name the cause.
+    const serverMs = Date.parse(headers.date ?? '');
+    const isSkewed = status === 403 && Math.abs(serverMs - signedMs) > maxSkewMs;
+    if (isSkewed) this.skewMs = serverMs - Date.now();
+    const needsMd5 = status === 400 && !hasMd5 && /content-?md5/i.test(text);
+    if (needsMd5) this.sendsMd5 = true;
+    return isSkewed || needsMd5;
   }
 
   close(): void {

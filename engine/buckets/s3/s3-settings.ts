@@ -7,6 +7,7 @@ import {
   fromProfile,
   fromPropertiesFile,
   fromWebIdentity,
+  profileRegion,
   type Variables,
 } from './credentials.ts';
 import type { S3Options } from './s3-client.ts';
@@ -71,7 +72,8 @@ function credentialSource(storage: BucketSettings, env: Variables, region: strin
 export function s3Options(bucket: string, storage: BucketSettings, env: Variables): S3Options {
   if (!/^\w[\w.-]{1,254}$/.test(bucket))
     throw new StoreSettingsError(`${JSON.stringify(bucket)} is not the name of a bucket`);
-  const region = storage.text('s3.region') ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || 'us-east-1');
+  const region =
+    storage.text('s3.region') ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || profileRegion(env) || 'us-east-1');
   if (!/^[\w-]{1,63}$/.test(region))
     throw new StoreSettingsError(`${JSON.stringify(region)} is not the name of a region`);
   const url = storage.text('s3.endpoint.url');
@@ -79,6 +81,10 @@ export function s3Options(bucket: string, storage: BucketSettings, env: Variable
     url === undefined ? endpointIn(env, 'AWS_ENDPOINT_URL_S3') : urlOf(url, storage.nameOf('s3.endpoint.url'));
   const storageClass = storage.text('s3.storage.class') ?? 'STANDARD';
   if (!/^[A-Z_]+$/.test(storageClass)) throw storage.error('s3.storage.class', `cannot be ${storageClass}`);
+  const kmsKeyId = storage.text('s3.sse.kms.key.id') ?? null;
+  if (kmsKeyId !== null && !/^[\w:/-]{1,2048}$/.test(kmsKeyId)) {
+    throw storage.error('s3.sse.kms.key.id', 'must be the id, the alias or the ARN of a key');
+  }
   const time = (key: string, otherwiseMs: number) => Math.min(storage.number(key, 1, 2 ** 63) ?? otherwiseMs, dayMs);
   const retryForMs = time('s3.api.call.timeout', defaultRetryForMs);
   return {
@@ -91,6 +97,7 @@ export function s3Options(bucket: string, storage: BucketSettings, env: Variable
     checksCertificate: storage.flag('aws.certificate.check.enabled') ?? true,
     sendsMd5: storage.flag('s3.legacy.md5.plugin.enabled') ?? false,
     storageClass: storageClass === 'STANDARD' ? null : storageClass,
+    kmsKeyId,
     partBytes: storage.number('s3.multipart.upload.part.size', 5 << 20, 2 ** 31 - 1) ?? defaultPartBytes,
     silenceMs: Math.min(time('s3.api.call.attempt.timeout', defaultSilenceMs), retryForMs),
     retryForMs,

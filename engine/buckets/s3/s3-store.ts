@@ -34,11 +34,17 @@ export class S3Store implements ObjectStore {
   /** `prefix` is empty or ends with a slash; keys are relative to it. */
   constructor(client: S3Client, prefix = '') {
     checkPrefix(prefix);
-    const { bucket, storageClass } = client.options;
+    const { bucket, storageClass, kmsKeyId } = client.options;
     this.address = `s3://${bucket}/${prefix}`;
     this.client = client;
     this.prefix = prefix;
-    this.writeHeaders = storageClass === null ? {} : { 'x-amz-storage-class': storageClass };
+    this.writeHeaders = {
+      ...(storageClass !== null && { 'x-amz-storage-class': storageClass }),
+      ...(kmsKeyId !== null && {
+        'x-amz-server-side-encryption': 'aws:kms',
+        'x-amz-server-side-encryption-aws-kms-key-id': kmsKeyId,
+      }),
+    };
   }
 
   async put(key: string, body: Body, signal?: StopSignal): Promise<number> {
@@ -268,9 +274,11 @@ function timeOf(text: string): number {
 
 /** Infinity if the answer does not say. Throws unless the answer begins at `startBytes`. */
 function objectSize({ status, headers }: StreamedAnswer, startBytes: number, what: string): number {
-  const range = status === 206 ? /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '') : null;
+  // Some servers, rclone among them, send a range with status 200.
+  const range = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '');
   if (range !== null && Number(range[1]) === startBytes) return Number(range[2]);
-  if (status === 200 && startBytes === 0) return Number(headers['content-length'] ?? Number.POSITIVE_INFINITY);
+  if (status === 200 && startBytes === 0 && range === null)
+    return Number(headers['content-length'] ?? Number.POSITIVE_INFINITY);
   if (status === 200 && headers['content-length'] === '0') return 0;
   throw new StoreError('damaged', `${what} failed: the server did not send the range that was asked for`);
 }

@@ -8,6 +8,7 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
 import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { deletionProblem } from '../remote-metadata-guard.ts';
 import { tooManyMutations } from './19-create-topics.ts';
 
 type Response = Init<DeleteTopicsResponse>;
@@ -59,6 +60,11 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
     }
     // If a topic is also given by name, it is answered there.
     if (item.name === null && given.get(keyOf(byName(found.name)))?.count === 1) continue;
+    const problem = deletionProblem(context, found.name);
+    if (problem !== null) {
+      results.push(result(topic, problem));
+      continue;
+    }
     if (context.mutations?.take(context.image.partitionCount(found.id)) === false) {
       results.push(result(topic, tooManyMutations));
       continue;

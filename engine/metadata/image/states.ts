@@ -96,6 +96,12 @@ export const internalTopics: ReadonlySet<string> = new Set([
 /** The list of tiered segments. Brokers keep it as clients, so it does not show as internal. */
 export const remoteMetadataTopic = '__remote_log_metadata';
 
+/** The configs without which that topic would lose records. */
+export const noRetention: ReadonlyMap<string, string> = new Map([
+  ['retention.ms', '-1'],
+  ['retention.bytes', '-1'],
+]);
+
 /** Whether brokers create the topic and keep their own state in it. */
 export function isBrokersTopic(name: string): boolean {
   return internalTopics.has(name) || name === remoteMetadataTopic;

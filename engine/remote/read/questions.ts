@@ -40,11 +40,11 @@ export interface ReadPage {
 }
 
 /**
- * - `absent`: the tier has no segment with this offset.
+ * - `absent`: the segment with this offset was deleted.
  * - `loading`: `__remote_log_metadata` is not read yet.
  * - `busy`: remote.log.reader.max.pending.tasks reads wait already, or the segment was just replaced.
  * - `throttled`: the fetch quota is used up.
- * - `failed`: the store has failed, or its bytes are damaged.
+ * - `failed`: the store has failed, its bytes are damaged, or no segment with this offset is listed.
  */
 export interface ReadRefusal {
   readonly refusal: 'absent' | 'loading' | 'busy' | 'throttled' | 'failed';

@@ -5,6 +5,7 @@ import { noSuchOffset, type OffsetAndTimestamp } from '../../log/offset-lookup.t
 import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
 import type { Link } from '../link.ts';
 import { withLostEpochs } from '../lost-epochs.ts';
+import { missingRanges } from '../missing-offsets.ts';
 import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';
 import type { TierMetadata } from '../tier-metadata.ts';
 import type { TierParts } from '../tier-parts.ts';
@@ -39,7 +40,7 @@ export type ReadHost = Pick<
   TierParts,
   'store' | 'clock' | 'settings' | 'health' | 'counts' | 'spent' | 'checksum' | 'compression'
 > & {
-  readonly metadata: Pick<TierMetadata, 'isReady' | 'partition' | 'catchUp'>;
+  readonly metadata: Pick<TierMetadata, 'isReady' | 'partition' | 'catchUp' | 'provenLogStart'>;
 };
 
 /** Answers the shards' questions about records in the tier. */
@@ -104,7 +105,10 @@ export class TierReads {
       const log = await this.caughtUp(question.log, offset);
       const catalogue = metadata.partition(log);
       const first = segmentWith(catalogue, log, offset);
-      if (catalogue === undefined || first === undefined) return { refusal: 'absent' };
+      if (catalogue === undefined || first === undefined) {
+        // OFFSET_OUT_OF_RANGE would make a consumer skip records that may still be in the bucket.
+        return { refusal: offset < metadata.provenLogStart(log, log.logStartOffset) ? 'absent' : 'failed' };
+      }
       if (this.limiter.isThrottled) return { refusal: 'throttled' };
       counts.add(log.topic, 'fetchRequests', 1);
       try {
@@ -124,7 +128,10 @@ export class TierReads {
   private time(question: TimeQuestion): Promise<OffsetAndTimestamp | ReadRefusal> {
     return this.limited(question.log, 'fetchErrors', async () => {
       const log = await this.caughtUp(question.log, question.log.localLogStartOffset - 1);
-      const catalogue = this.host.metadata.partition(log);
+      const { metadata } = this.host;
+      const catalogue = metadata.partition(log);
+      const missing = missingRanges(catalogue, log, metadata.provenLogStart(log, log.logStartOffset));
+      if (missing.length > 0) return { refusal: 'failed' };
       return catalogue === undefined ? noSuchOffset : findTime(this.reader, this.host, catalogue, { ...question, log });
     });
   }

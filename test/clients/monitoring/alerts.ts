@@ -198,6 +198,9 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
     ...(killsShard ? [] : ['MillraceShardDied']),
     // tier-alert.ts and backup-alert.ts have these.
     'MillraceTierFailing',
+    'MillraceTierSegmentsUnlisted',
+    'MillraceLogDamaged',
+    'MillraceLeaderLostRecords',
     'MillraceBackupLate',
   ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');

@@ -1,4 +1,4 @@
-/** The alert for tiered storage. test/crash/tiered-storage.test.ts sees its metric rise on a real node. */
+/** The alerts for tiered storage and for lost records. The tests in test/crash see their metrics rise on real nodes. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -22,5 +22,25 @@ test('the alert for tiered storage fires while copies fail', async (t) => {
     minute: (at + 1) * phaseMinutes - 1,
     labels: value === 0 ? [] : ['{alertname="MillraceTierFailing"}'],
   }));
+  await replay(rules, phases, expected, rulesFile());
+});
+
+test('the alerts for lost records fire when their metrics rise, and go out again', async (t) => {
+  if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
+  const rules = join(tempDirFor(t), 'rules.yml');
+  writeFileSync(rules, rulesFile());
+  const page = (unlisted: number, count: number): string =>
+    `# TYPE millrace_tier_unlisted_offsets gauge\nmillrace_tier_unlisted_offsets{topic="orders"} ${unlisted}\n` +
+    ['millrace_damaged_logs_total', 'millrace_refused_truncations_total']
+      .map((name) => `# TYPE ${name} counter\n${name} ${count}\n`)
+      .join('');
+  const phases = [page(0, 0), page(7, 1), page(0, 1)].map((text) => ({ 1: new Scrape(text) }));
+  const names = ['MillraceLeaderLostRecords', 'MillraceLogDamaged', 'MillraceTierSegmentsUnlisted'];
+  const expression = 'group(ALERTS{alertstate="firing"}) by (alertname)';
+  const expected = [
+    { expression, minute: phaseMinutes - 1, labels: [] },
+    { expression, minute: phaseMinutes + 2, labels: names.map((name) => `{alertname="${name}"}`) },
+    { expression, minute: 3 * phaseMinutes - 1, labels: [] },
+  ];
   await replay(rules, phases, expected, rulesFile());
 });

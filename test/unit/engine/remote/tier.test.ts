@@ -318,3 +318,40 @@ test('the topic stays small although one segment never expires, and a new broker
   assert.deepEqual([world.ranges, world.logStartOffset], [['0-9'], 0]);
   await world.assertNothingLost();
 });
+
+const losses: Readonly<Record<string, readonly [from: number, to: number, missing: string]>> = {
+  'all of its records': [0, 6, '0 to 29'],
+  'its oldest records': [0, 2, '0 to 9'],
+  'records in the middle': [2, 4, '10 to 19'],
+  'the record that finished a copy': [5, 6, '20 to 29'],
+};
+
+for (const [what, [from, to, missing]] of Object.entries(losses)) {
+  test(`when the list loses ${what}, the log start and the objects stay, and the loss is reported`, async () => {
+    const world = await worldWith(3);
+    const keys = [...world.bucket.contents.keys()];
+    world.kill();
+    const lost = world.topic.partitions[0].values.splice(from, to - from);
+    await world.run(30);
+    assert.deepEqual([world.logStartOffset, [...world.bucket.contents.keys()]], [0, keys]);
+    const [{ reason, message }] = world.tier.report().problems;
+    assert.deepEqual([reason, /offsets (.*) of orders-0/.exec(message)?.[1]], ['unlisted', missing]);
+    assert.ok(world.tier.report().total.unlistedOffsets >= 10);
+    await world.topic.append(0, lost);
+    await world.run(2);
+    assert.deepEqual([world.tier.report().problems, world.tier.report().total.unlistedOffsets], [[], 0]);
+    await world.assertNothingLost();
+  });
+}
+
+test('segments stay on disk while the store cannot send a range of an object', async (t) => {
+  const world = await worldWith(0);
+  const get = world.bucket.get.bind(world.bucket);
+  const whole = t.mock.method(world.bucket, 'get', (key: string) => get(key, null));
+  world.seal(10);
+  await world.run(3);
+  assert.deepEqual([world.onDisk.length, world.tier.report().problems[0].work], [1, 'copy']);
+  whole.mock.restore();
+  await world.run(2);
+  assert.equal(world.onDisk.length, 0);
+});

@@ -92,13 +92,15 @@ test('aborted transactions are found segments later, and only those that overlap
   assert.deepEqual(partOf(page, 2, mib, true).aborted, [long]);
 });
 
-test('a page passes what compaction has removed, and an offset without a segment is out of range', async () => {
+test('a page passes what compaction has removed, and an offset without a segment is out of range only if it was deleted', async () => {
   const stage = new TierStage();
   await stage.addSegment(batches(13, 2), { covers: [10, 19] });
   const partition = await stage.partition();
   const empty = await stage.take(partition, 16);
   assert.deepEqual([empty.bytes.length, empty.upTo], [0, 20]);
   assert.equal(partOf(await stage.take(partition, 11), 11, mib, true).nextOffset, 20);
+  assert.equal(await stage.fetch(partition, 8), errorCode.KAFKA_STORAGE_ERROR);
+  stage.deletedBelow = 10;
   assert.equal(await stage.fetch(partition, 9), errorCode.OFFSET_OUT_OF_RANGE);
 });
 

@@ -39,6 +39,8 @@ export interface SegmentChoices {
 }
 
 export class TierStage {
+  /** The segments below this offset are known to be deleted. */
+  deletedBelow = 0;
   readonly clock = new SteppedClock();
   readonly bucket = new MemoryBucket();
   readonly health = new TierHealth(this.clock, new MemoryLogger());
@@ -50,7 +52,12 @@ export class TierStage {
   constructor(properties: Readonly<Record<string, string>> = {}) {
     const { clock, store, health, catalogue } = this;
     const { values } = parseBrokerConfig(new Map([...serverProperties, ...Object.entries(properties)]));
-    const metadata = { isReady: true, partition: () => catalogue.of(identity), catchUp: async () => {} };
+    const metadata = {
+      isReady: true,
+      partition: () => catalogue.of(identity),
+      catchUp: async () => {},
+      provenLogStart: (_: unknown, offset: number) => Math.max(offset, this.deletedBelow),
+    };
     const { ofShard, ofTier } = linkedPair(clock);
     const settings = () => values;
     new TierReads({ store, clock, settings, health, counts: new TierCounts(), checksum, compression, metadata }).serve(

@@ -11,12 +11,13 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/compatibility.md'), 'utf8');
-/** The commits in the table of format versions. */
-const commits = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
+/** The commits in the table of format versions, and a release that changed no format. */
+const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
+const commits = [...versions, 'f2bcebd'];
 const withDelays = commits.slice(2);
 
 test('every format version in the docs has its commit and its stored examples', () => {
-  assert.ok(commits.length > 0);
+  assert.ok(versions.length > 0);
   const names = commits.flatMap((commit) => ['clean', 'killed'].map((end) => `${commit}-${end}`));
   const files = names.flatMap((name) => [`${name}.json`, `${name}.tar.gz`]);
   assert.deepEqual(readdirSync(stored).sort(), files.sort());

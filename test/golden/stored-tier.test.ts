@@ -1,0 +1,37 @@
+/** The promise to those who have data: a tier and a backup that a release wrote open whole. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { connect } from '../../client/client.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { startMillrace } from '../support/nodes/millrace.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { until } from '../support/nodes/until.ts';
+import { storedTierFolder, storedTierProperties, storedValues, tieredCount } from './stored-tier.ts';
+
+async function assertWhole(bootstrap: string, localStartOffset: number): Promise<void> {
+  await using client = await connect({ bootstrap });
+  await using reader = client.reader({ partitions: [{ topic: 'orders', partition: 0, from: 0 }], outOfRange: null });
+  const values: string[] = [];
+  await until(async () => {
+    for (const { value } of await reader.read()) values.push(new TextDecoder().decode(value!));
+    return values.length >= storedValues.length;
+  });
+  assert.deepEqual(values, storedValues);
+  const [{ offset }] = await client.admin.offsets([{ topic: 'orders', partition: 0, at: 'earliest-local' }]);
+  assert.equal(offset, localStartOffset);
+  assert.match(await new MillraceHere(bootstrap).run('group describe billing'), /orders +0 +59 /);
+}
+
+test('the tier and the backup of release f2bcebd7 have every record and offset', async (t) => {
+  const home = tempDirFor(t);
+  execFileSync('tar', ['-xzf', join(storedTierFolder, 'f2bcebd7.tar.gz'), '-C', home]);
+  const [old, fresh] = await Promise.all([
+    startMillrace({ directory: join(home, 'data'), properties: storedTierProperties(home) }, t),
+    startMillrace({ properties: { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' } }, t),
+  ]);
+  await assertWhole(old.bootstrap, tieredCount);
+  await new MillraceHere(fresh.bootstrap).run(`backup restore --from ${join(home, 'backup')}`);
+  await assertWhole(fresh.bootstrap, 0);
+});

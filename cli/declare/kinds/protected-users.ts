@@ -10,10 +10,13 @@ import type { Planning } from '../steps.ts';
 export const protectedFlag = '--prune-protected';
 
 /** Why a principal is protected, or undefined if it is not. */
-export type Protection = (principal: string) => string | undefined;
+export type UserProtection = (principal: string) => string | undefined;
 
 /** The principals that these rules allow to act as a broker, and the one that `apply` runs as. */
-export function protectionByRules({ ownUser, prunesProtected }: Planning, rules: readonly RuleContent[]): Protection {
+export function protectionByRules(
+  { ownUser, prunesProtected }: Planning,
+  rules: readonly RuleContent[],
+): UserProtection {
   const actsAsBroker = ({ resourceType: type, operation, permissionType }: RuleContent): boolean =>
     type === aclResource.Cluster &&
     permissionType === aclPermission.allow &&
@@ -27,7 +30,7 @@ export function protectionByRules({ ownUser, prunesProtected }: Planning, rules:
 }
 
 /** @param users all that have SCRAM credentials. */
-export async function protectionOfUsers(planning: Planning, users: readonly string[]): Promise<Protection> {
+export async function protectionOfUsers(planning: Planning, users: readonly string[]): Promise<UserProtection> {
   if (planning.prunesProtected) return () => undefined;
   const rules = (await allRules(planning.client)) ?? [];
   const byRules = protectionByRules(planning, rules);

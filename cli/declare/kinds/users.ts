@@ -5,7 +5,7 @@ import { type ScramMechanism, scramIterations } from '../../../engine/security/s
 import { CommandError } from '../../kit/command-error.ts';
 import type { Declared, DeclaredUser } from '../declared.ts';
 import { byName, type Planning, type Sources, type Step } from '../steps.ts';
-import { type Protection, protectedFlag, protectionOfUsers } from './protected-users.ts';
+import { protectedFlag, protectionOfUsers, type UserProtection } from './protected-users.ts';
 
 /** The iterations of each mechanism that a user has. */
 type Credentials = ReadonlyMap<ScramMechanism, number>;
@@ -28,7 +28,7 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
   const steps: Step[] = [];
   for (const [name, user] of declared.users)
     steps.push(...(await settingSteps(name, user, present.get(name), planning)));
-  let protection: Protection | undefined;
+  let protection: UserProtection | undefined;
   for (const [name, credentials] of present) {
     const others = [...credentials.keys()].filter((each) => isUndeclared(declared, name, each));
     if (others.length === 0) continue;

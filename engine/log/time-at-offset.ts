@@ -3,34 +3,68 @@ import { repeat } from '../base/repeat.ts';
 import {
   batchBaseOffset,
   batchIsControl,
+  batchIsTransactional,
   batchLastOffset,
   batchMaxTimestamp,
+  batchProducerId,
   batchRecordCount,
 } from '../protocol/records/batch-view.ts';
 import { unreadTime } from '../protocol/unread-times.ts';
+import { collectAborted } from './aborted-transactions.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 
-/** After this many markers in a row the search ends, and the time is unknown. */
+/** After this many markers and aborted batches in a row the search ends, and the time is unknown. */
 const mostSkippedBatches = 1000;
+
+interface FoundBatch {
+  readonly timestampMs: number;
+  readonly lastOffset: number;
+  /** Null if the batch is not transactional. */
+  readonly producerId: bigint | null;
+}
 
 /**
  * The greatest timestamp of the first batch with records from `offset` up to `bound`, or one of `unreadTime`. Only
- * headers are read. Markers of transactions do not count, because consumers never get them.
+ * headers are read. Markers and aborted records do not count, because a read_committed consumer never gets them, and
+ * may therefore never commit an offset beyond them.
  */
 export function timeAtOffset(state: LogState, offset: number, bound: number, done: LogDone<number>): void {
-  const from = Math.max(offset, state.logStartOffset);
-  let found: number | undefined = from >= bound ? unreadTime.none : undefined;
-  let skipped = 0;
+  const search = { from: Math.max(offset, state.logStartOffset), bound, skipped: 0 };
+  repeat((again) => {
+    nextBatch(state, search, (error, batch) => {
+      if (typeof batch === 'number') return done(error, batch);
+      const { timestampMs, lastOffset, producerId } = batch;
+      if (producerId === null) return done(null, timestampMs);
+      return collectAborted(state, lastOffset, lastOffset + 1, (abortedError, aborted) => {
+        if (abortedError !== null) return done(abortedError, unreadTime.unknown);
+        if (!aborted.some((each) => BigInt(each.producerId) === producerId)) return done(null, timestampMs);
+        search.from = lastOffset + 1;
+        return ++search.skipped > mostSkippedBatches ? done(null, unreadTime.unknown) : again();
+      });
+    });
+  });
+}
+
+/** The first batch with records in the range, or one of `unreadTime`. */
+function nextBatch(
+  state: LogState,
+  search: { readonly from: number; readonly bound: number; skipped: number },
+  done: LogDone<FoundBatch | number>,
+): void {
+  const { from, bound } = search;
+  let found: FoundBatch | number | undefined = from >= bound ? unreadTime.none : undefined;
   const visit: BatchVisitor = (bytes, at) => {
-    if (batchLastOffset(bytes, at) < from) return true;
+    const lastOffset = batchLastOffset(bytes, at);
+    if (lastOffset < from) return true;
     if (batchBaseOffset(bytes, at) >= bound) found = unreadTime.none;
     else if (!batchIsControl(bytes, at) && batchRecordCount(bytes, at) !== 0) {
-      found = Math.max(batchMaxTimestamp(bytes, at), unreadTime.unknown);
-    } else if (++skipped > mostSkippedBatches) found = unreadTime.unknown;
+      const producerId = batchIsTransactional(bytes, at) ? batchProducerId(bytes, at) : null;
+      found = { timestampMs: Math.max(batchMaxTimestamp(bytes, at), unreadTime.unknown), lastOffset, producerId };
+    } else if (++search.skipped > mostSkippedBatches) found = unreadTime.unknown;
     return found === undefined;
   };
   let segment: Segment | undefined = state.segments[Math.max(0, segmentIndexFor(state.segments, from))];

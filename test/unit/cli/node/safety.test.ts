@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { twoVotersWarning } from '../../../../cli/millrace/maintenance-status.ts';
 import { behindOn, risksOfStop } from '../../../../cli/node/safety.ts';
 import type { QuorumMember } from '../../../../client/quorum.ts';
 import { partition } from '../balance/clusters.ts';
@@ -47,4 +48,12 @@ test('a replica without a leader to copy from is not waited for', () => {
     partition(2, [1]),
   ];
   assert.deepEqual(behindOn(1, partitions), [partitions[0]]);
+});
+
+test('status warns of a quorum of two voters', () => {
+  const quorums = [quorum.slice(0, 1), [...quorum.slice(0, 2), member(3, { role: 'observer' })], quorum];
+  assert.deepEqual(
+    quorums.map((members) => twoVotersWarning(members).length),
+    [0, 1, 0],
+  );
 });

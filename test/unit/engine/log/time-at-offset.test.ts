@@ -45,3 +45,29 @@ test('a batch without a timestamp has an unknown time', async () => {
   await appendTo(log, { timestampMs: -1 });
   assert.equal(await promised((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
 });
+
+test('aborted records have no time, and committed ones between them do', async () => {
+  const log = await openTestLog(new SimulatedDisk(), logFixture());
+  const send = (producerId: bigint, baseSequence: number, timestampMs: number) =>
+    appendTo(log, { count: 1, timestampMs, producerId, producerEpoch: 0, baseSequence, isTransactional: true });
+  const end = (kind: 'abort' | 'commit', producerId: bigint) => {
+    const marker = testMarker(kind, 0, {
+      baseOffset: log.nextOffset,
+      producerId,
+      producerEpoch: 0,
+      partitionLeaderEpoch: 0,
+    });
+    log.stage(marker, 0, marker.length);
+    return completed((done) => log.submit(done));
+  };
+  await send(1n, 0, 1000);
+  await send(2n, 0, 2000);
+  await send(1n, 1, 3000);
+  await end('commit', 2n);
+  await end('abort', 1n);
+  const timeAt = (offset: number) => promised((done) => log.timeAtOffset(offset, log.nextOffset, done));
+  assert.deepEqual([await timeAt(0), await timeAt(1), await timeAt(2)], [2000, 2000, unreadTime.none]);
+  await send(1n, 2, 4000);
+  await end('commit', 1n);
+  assert.equal(await timeAt(2), 4000);
+});

@@ -9,6 +9,9 @@ import { timeText } from './time.ts';
 /** The warning of a backup whose copy of a partition may lack keys. */
 const overtaken = /^(\S+)-(\d+) was compacted faster/;
 
+/** The warning of a backup that has less of one topic than expected. */
+const ofTopic = /^topic (\S+): /;
+
 export async function hasTransactions(topics: PlannedRecords['topics'], among: readonly ChosenTopic[]) {
   let found = false;
   const partitions = among.flatMap((topic) => topics.get(topic)!);
@@ -44,10 +47,13 @@ export async function earlierStates(topics: PlannedRecords['topics'], atMs: numb
 export function backupWarnings(topics: readonly ChosenTopic[], differences: Difference[], notes: string[]): void {
   const used = topics.flatMap((topic) => (topic.before === null ? [topic] : [topic.before, topic]));
   for (const [{ id, warnings }, own] of Map.groupBy(used, ({ manifest }) => manifest)) {
+    const names = new Set(own.map(({ entry }) => entry.name));
     for (const warning of warnings) {
+      const about = ofTopic.exec(warning)?.[1];
+      if (about !== undefined && !names.has(about)) continue;
       const [, topic, partition] = overtaken.exec(warning) ?? [];
       const text = `Backup ${id}: ${warning}`;
-      if (!own.some(({ entry }) => entry.name === topic)) notes.push(text);
+      if (!names.has(topic!)) notes.push(text);
       else
         differences.push({ kind: 'compacted', topic: topic!, partitions: [Number(partition)], needsFlag: true, text });
     }

@@ -115,8 +115,10 @@ async function run(
   } catch (error) {
     shown.end();
     if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to go on.');
-    if (error instanceof DamagedBackup) {
-      report.say('If the damage stays, add --verify --accept-differences to restore the intact segments.');
+    if (hasClosedTopics && error instanceof DamagedBackup) {
+      report.say(
+        'If the damage stays, delete these topics, and add --verify --accept-differences to restore the intact segments.',
+      );
     }
     throw error;
   }

@@ -1,4 +1,5 @@
 /** Which records each partition gets. It only reads the backups. */
+import { DamagedBackup } from '../backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
 import type { BackupPlace } from '../backup/place.ts';
@@ -63,7 +64,7 @@ export async function planRecords(place: BackupPlace, chosen: readonly ChosenTop
   const evidence: Evidence[][] = [];
   if (atMs !== null) {
     await inParallel(sources, requestsAtOnce, async (source) => {
-      scans.set(source, await source.records.scan(atMs, isCompacted(source.topic)));
+      scans.set(source, await source.records.scan(atMs, isCompacted(source.topic)).catch(adviseVerify));
     });
     for (const { cutter } of scans.values()) evidence.push(cutter.evidence());
     for (const manifest of new Set(chosen.map((each) => each.manifest))) {
@@ -107,6 +108,11 @@ function withoutDamaged(source: Source, damage: Damage): Source & Pick<Partition
   const { segments } = source.records.history;
   const damaged = segments.flatMap((each) => (damage.has(each) ? [[each, damage.get(each)!] as const] : []));
   return { ...source, damaged, records: source.records.withSegments(segments.filter((each) => !damage.has(each))) };
+}
+
+function adviseVerify(error: unknown): never {
+  if (!(error instanceof DamagedBackup)) throw error;
+  throw new DamagedBackup(`${error.message}. With --verify, the restore can leave out the damaged segments`);
 }
 
 function isCompacted({ entry, before }: ChosenTopic): boolean {

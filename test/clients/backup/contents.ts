@@ -165,6 +165,18 @@ test('the next backup copies only what is new, and knows where groups were in be
   await assert.rejects(backups.create({ topics: ['growing', 'groing'] }), /has no topic groing/);
 });
 
+test('a topic of --topics that is gone does not stop the backups of the others', async () => {
+  for (const name of ['stays', 'goes']) await client.admin.createTopic({ name, partitions: 1 });
+  const backups = new Backups(client, ['stays', 'goes']);
+  await backups.create();
+  await client.admin.deleteTopic('goes');
+  const { topics, warnings } = await backups.create();
+  assert.deepEqual(
+    [topics.map(({ name }) => name), warnings],
+    [['stays'], ['topic goes is left out: the cluster no longer has it']],
+  );
+});
+
 test('many small segments become one', { skip: !isLongRun }, async () => {
   await client.admin.createTopic({ name: 'trickle', partitions: 1 });
   const backups = new Backups(client, ['trickle']);
@@ -224,31 +236,35 @@ test('compaction under a backup loses no key, and backups of a compacted topic d
   const { committed } = await backups.read(await backups.createWhile(() => rewrite('new')));
   const table = new Map(committed.map(({ key, value }) => [textOf(key), textOf(value).slice(0, 3)]));
   assert.equal([...table.values()].filter((value) => value === 'new').length, 200);
-  const sizes: number[] = [];
-  while (!sizes.some((size, at) => size < sizes[at - 1]!)) {
-    assert.ok(sizes.length < 8, String(sizes));
+  // One copy has about 210 kB. A backup may grow to three copies before it is made anew, and these rounds write five.
+  for (let round = 0; round < 4; round++) {
     await rewrite('next');
-    sizes.push((await backups.create()).topics[0]!.sizeBytes);
+    const { sizeBytes } = (await backups.create()).topics[0]!;
+    assert.ok(sizeBytes < 850_000, `${sizeBytes} bytes in round ${round}`);
   }
 });
 
-test('a key whose tombstone came and went between two backups does not stay in the second', async () => {
-  const configs = {
-    'cleanup.policy': 'compact',
-    'segment.ms': '50',
-    'min.cleanable.dirty.ratio': '0',
-    'delete.retention.ms': '1',
-  };
-  await client.admin.createTopic({ name: 'forgetful', partitions: 1, configs });
-  await fill(client, 'forgetful', 500);
-  const backups = new Backups(client, ['forgetful']);
-  await backups.create();
-  await using producer = client.producer();
-  await producer.send({ topic: 'forgetful', key: '7', value: null });
-  const hasKey = (records: readonly { key: Uint8Array | null }[]) => records.some(({ key }) => textOf(key) === '7');
-  await eventually(async () => {
-    await fill(client, 'forgetful', 1, 'roll', 1000);
-    return !hasKey(await Array.fromAsync(readStored(client, { topic: 'forgetful', partition: 0 })));
+for (const isBriefly of [false, true]) {
+  const when = isBriefly ? 'while delete.retention.ms was lowered' : 'between two backups';
+  test(`a key whose tombstone came and went ${when} does not stay in the next backup`, async () => {
+    const name = `forgetful-${isBriefly}`;
+    const configs = { 'cleanup.policy': 'compact', 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0' };
+    const resource = { type: resourceType.topic, name };
+    const lower = () => alterConfigs(client, resource, { set: new Map([['delete.retention.ms', '1']]) });
+    await client.admin.createTopic({ name, partitions: 1, configs });
+    if (!isBriefly) await lower();
+    await fill(client, name, 500);
+    const backups = new Backups(client, [name]);
+    await backups.create();
+    if (isBriefly) await lower();
+    await using producer = client.producer();
+    await producer.send({ topic: name, key: '7', value: null });
+    const hasKey = (records: readonly { key: Uint8Array | null }[]) => records.some(({ key }) => textOf(key) === '7');
+    await eventually(async () => {
+      await fill(client, name, 1, 'roll', 1000);
+      return !hasKey(await Array.fromAsync(readStored(client, { topic: name, partition: 0 })));
+    });
+    if (isBriefly) await alterConfigs(client, resource, { remove: ['delete.retention.ms'] });
+    assert.equal(hasKey((await backups.read(await backups.create())).committed), false);
   });
-  assert.equal(hasKey((await backups.read(await backups.create())).committed), false);
-});
+}

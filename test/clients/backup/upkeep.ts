@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { StoreError } from '#engine/base/object-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
 import { pinBackup } from '../../../cli/backup/locks.ts';
 import { BackupPlace, folders } from '../../../cli/backup/place.ts';
@@ -17,12 +19,12 @@ import { eventually, until } from '../../support/nodes/until.ts';
 import { Backups, fill } from './backups.ts';
 import { client, logInFile, millrace, node } from './node.ts';
 
+const program = join(import.meta.dirname, '../../../bin/millrace.js');
 const noRules = { remove: [], unpin: [], isDryRun: false, note: () => {} };
 const filesIn = (cwd: string): string[] =>
   globSync('**/*', { cwd }).filter((name) => statSync(join(cwd, name), { throwIfNoEntry: false })?.isFile());
 
 function begin(t: TestContext, line: string) {
-  const program = join(import.meta.dirname, '../../../bin/millrace.js');
   const words = [program, ...line.split(' '), '--server', node.bootstrap, '--command-config', logInFile];
   const child = spawn(process.execPath, words, { stdio: 'ignore' });
   dieWithUs(child);
@@ -186,6 +188,32 @@ test('--every goes on after failures, serves metrics, and ends at SIGTERM', asyn
     filesIn(place).filter((name) => name.startsWith('locks')),
     [],
   );
+});
+
+test('--every prints a failure of several lines as several lines', async (t) => {
+  // A server that hangs up makes the command add a line of advice.
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const line = `backup create --to ${tempDirFor(t)} --every 1h --wait 1 --server 127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const child = spawn(process.execPath, [program, ...line.split(' ')], { stdio: ['ignore', 'ignore', 'pipe'] });
+  dieWithUs(child);
+  t.after(() => child.kill('SIGKILL'));
+  let printed = '';
+  child.stderr.on('data', (chunk) => (printed += chunk));
+  await until(() => printed.includes('millrace doctor'));
+  assert.match(printed, /The backup failed: .*\n`millrace doctor/);
+});
+
+test('prune warns, and ends well, if it may not list unfinished uploads', async (t) => {
+  const backups = new Backups(client, ['kept']);
+  await backups.create();
+  t.mock.method(backups.bucket, 'unfinishedUploads', () => {
+    throw new StoreError('forbidden', 'AccessDenied');
+  });
+  const notes: string[] = [];
+  assert.equal((await prune(backups.place, { ...noRules, note: (text) => notes.push(text) })).keptCount, 1);
+  assert.match(notes.join(), /^Warning: .*AccessDenied.*s3:ListBucketMultipartUploads/);
 });
 
 test('prune leaves alone the segments of tiered storage in the same bucket', async () => {

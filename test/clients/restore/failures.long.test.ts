@@ -40,6 +40,7 @@ before(async () => {
     'rsm.config.dir': tier,
     'rlmm.config.remote.log.metadata.topic.num.partitions': '2',
     'transaction.state.log.num.partitions': '1',
+    'default.replication.factor': '3',
   };
   cluster = await TestCluster.start(
     [1, 2, 3].map((id) => ({ id, properties })),
@@ -117,6 +118,15 @@ test('after a restore at once, every replica can lead and serves the records fro
   await client.admin.deleteTopic('borrowed');
   await millrace.run(`backup verify --from ${place}`);
   assert.deepEqual(globSync(join(place, 'segments/**/*.log')), files);
+});
+
+test('a note tells of fewer replicas than the default, and --replication-factor sets them', async () => {
+  await client.admin.createTopic({ name: 'single', partitions: 1, replicationFactor: 1 });
+  await millrace.run(`backup create --to ${tier}/single --topics single`);
+  const line = `backup restore --from ${tier}/single --topics single --as triple`;
+  assert.match(await millrace.run(`${line} --dry-run`), /factor of 1, and this cluster's default is 3/);
+  await millrace.run(`${line} --replication-factor 3`);
+  assert.equal((await client.admin.topic('triple')).partitions[0]!.replicas.length, 3);
 });
 
 test("Apache Kafka's consumer goes on where its group was, and reads the same from both kinds of restore", async (t) => {

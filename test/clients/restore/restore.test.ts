@@ -29,6 +29,7 @@ import { admin, ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { testDamageAndNotes, testPointsInTime } from './differences.ts';
 import * as scene from './scene.ts';
 
 const { batchOf, committedOf, offsetOf, produce, storedOf, tryProduce } = scene;
@@ -175,6 +176,10 @@ test('an interrupted restore keeps clients out, refuses bad batches, and goes on
   assert.match(await restore('--topics long --as again', 1), /Run the same command again.*wrong CRC/s);
 
   assert.match((await unfinishedRestores(client))[0]!.what, /^The restore of again from backup \S+ is not finished/);
+  assert.match(
+    await millrace(`backup create --to ${join(home, 'meanwhile')}`),
+    /topic again is left out: it is being restored.*^Backup /ms,
+  );
   const to = first('again');
   assert.equal((await tryProduce(client, to, batchOf(['early']))).errorCode, errorCode.NOT_ENOUGH_REPLICAS);
   const fetched = await client.call(
@@ -353,3 +358,7 @@ test('--cluster passes over the newer backups of another cluster, and without it
   assert.doesNotMatch(await plan(`--cluster=${oldest.cluster}`), new RegExp(`Warning|${id}`));
   assert.match(await plan('--cluster absent', 1), /No backup is of cluster absent/);
 });
+
+const stage = () => ({ client, tier, millrace });
+testPointsInTime(stage);
+testDamageAndNotes(stage);

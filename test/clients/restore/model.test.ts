@@ -1,0 +1,21 @@
+/**
+ * Backups and restores of random histories, compared with a model of what was committed when. MILLRACE_SEED is the
+ * first seed; MILLRACE_SEEDS says how many follow, or MILLRACE_MINUTES for how long.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byLength } from '../../support/nodes/run-length.ts';
+import { ModelRun } from './model/run.ts';
+
+const { MILLRACE_SEED = 1, MILLRACE_SEEDS = byLength(1, 20), MILLRACE_MINUTES } = process.env;
+
+test('every restore equals the model of its time, or has announced the difference', async (t) => {
+  await using run = await ModelRun.start();
+  const firstSeed = Number(MILLRACE_SEED);
+  const untilMs = performance.now() + 60_000 * Number(MILLRACE_MINUTES);
+  const goesOn = (count: number) => (MILLRACE_MINUTES ? performance.now() < untilMs : count < Number(MILLRACE_SEEDS));
+  let count = 0;
+  while (goesOn(count)) await run.seed(firstSeed + count++);
+  t.diagnostic(`seeds ${firstSeed} to ${firstSeed + count - 1}: ${JSON.stringify(run.counts)}`);
+  assert.ok(run.counts.flagged! < run.counts.restores!, 'no restore went without the flag');
+});

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { withOverrides } from '../../../../engine/buckets/open-address.ts';
+
+const tier = {
+  's3.bucket.name': 'tier',
+  's3.endpoint.url': 'http://127.0.0.1:1',
+  's3.region': 'eu-west-1',
+  'aws.access.key.id': 'id',
+  'aws.secret.access.key': 'hush',
+};
+const properties = new Map(Object.entries(tier).map(([key, value]) => [`rsm.config.storage.${key}`, value]));
+const account = { AWS_REGION: 'us-west-2', AWS_ACCESS_KEY_ID: 'other' };
+
+function dropped(address: string, env: Record<string, string>) {
+  const left = withOverrides(address, properties, env);
+  const keys = Object.keys(tier).filter((key) => !left.properties.has(`rsm.config.storage.${key}`));
+  return { keys, notes: left.notes.join('\n') };
+}
+
+test("a server that the environment names wins over the tier's, and gets none of the tier's credentials", () => {
+  const { keys, notes } = dropped('s3://tier/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' });
+  assert.deepEqual(keys, Object.keys(tier));
+  assert.match(notes, /^s3:\/\/tier\/backups is on http:\/\/127.0.0.1:2 \(AWS_ENDPOINT_URL\)/);
+});
+
+test("region and credentials of the environment win for another bucket than the tier's", () => {
+  const { keys, notes } = dropped('s3://backups', account);
+  assert.deepEqual(keys, ['s3.region', 'aws.access.key.id', 'aws.secret.access.key']);
+  assert.match(notes, /with AWS_REGION;.*\n.*with AWS_ACCESS_KEY_ID;/);
+});
+
+test("the broker's properties count for its own bucket, and where the environment says nothing", () => {
+  const untouched = { keys: [], notes: '' };
+  assert.deepEqual(dropped('s3://tier/backups', { ...account, AWS_ENDPOINT_URL: 'http://127.0.0.1:1/' }), untouched);
+  assert.deepEqual(dropped('s3://backups', {}), untouched);
+  assert.deepEqual(dropped('/mnt/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' }), untouched);
+});

@@ -128,7 +128,7 @@ export const groupsShape = fields<format.GroupsPart>({
   historyStepMs: count,
   incompleteUntilMs: optional(number),
   deleted: optional(
-    listOf(fields<format.DeletedOffset>({ group: text, topic: topicName, partition, history, deletedAtMs: number })),
+    listOf(fields<format.OffsetTombstone>({ group: text, topic: topicName, partition, history, deletedAtMs: number })),
   ),
   resume: orNull(fields({ topicId: uuid, partitions: listOf(fields<format.LogPosition>({ offset: count, epoch })) })),
 });

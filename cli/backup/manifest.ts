@@ -107,7 +107,7 @@ export interface GroupsPart {
   /** Commits from before this time may be missing, because they were compacted or too many. Absent if none are. */
   readonly incompleteUntilMs?: number;
   /** The offsets that were deleted since `historyFromMs`. Older backups lack this list, and every `transaction`. */
-  readonly deleted?: readonly DeletedOffset[];
+  readonly deleted?: readonly OffsetTombstone[];
   /** Where the next backup goes on reading `__consumer_offsets`. */
   readonly resume: { readonly topicId: string; readonly partitions: readonly LogPosition[] } | null;
 }
@@ -145,7 +145,7 @@ export interface CommitTransaction {
   readonly markerEpoch: number;
 }
 
-export interface DeletedOffset {
+export interface OffsetTombstone {
   readonly group: string;
   readonly topic: string;
   readonly partition: number;

@@ -9,7 +9,7 @@ import { Reader } from '../../engine/protocol/reader.ts';
 import * as view from '../../engine/protocol/records/batch-view.ts';
 import { splitBatches } from '../../engine/protocol/records/split-batches.ts';
 import { CommandError } from '../kit/command-error.ts';
-import type { Commit, CommitTransaction, DeletedOffset, GroupOffset, LogPosition } from './manifest.ts';
+import type { Commit, CommitTransaction, GroupOffset, LogPosition, OffsetTombstone } from './manifest.ts';
 
 /** Keys 0 and 1 are offsets, and have the same fields. */
 const lastOffsetKey = 1;
@@ -52,7 +52,7 @@ export class OffsetReplay {
   /** Commits from before this time may be missing from the history; null if none are. */
   incompleteUntilMs: number | null = null;
   /** In the order of their deletion. */
-  readonly deleted: (DeletedOffset & Pick<KnownOffset, 'topicId'>)[] = [];
+  readonly deleted: (OffsetTombstone & Pick<KnownOffset, 'topicId'>)[] = [];
   private deletedCount = 0;
   private readonly known = new Map<string, KnownOffset>();
   /** Open transactions, by partition and producer id. */

@@ -3,10 +3,10 @@ import type { Client } from '../../client/client.ts';
 import type { Place } from '../../client/list-offsets.ts';
 import { readCatalogue } from '../../client/remote-metadata.ts';
 import type { Catalogue } from '../../engine/remote/catalogue.ts';
-import { type OffsetRange, provenLogStart } from '../../engine/remote/missing-offsets.ts';
+import { type InclusiveRange, provenLogStart } from '../../engine/remote/missing-offsets.ts';
 import { segmentState, type TieredPartition } from '../../engine/remote/segment-metadata.ts';
 
-export interface Gap extends TieredPartition, OffsetRange {}
+export interface Gap extends TieredPartition, InclusiveRange {}
 
 /** Throws KafkaError if a partition has no leader: then nothing is known about its gaps. */
 export async function findGaps(client: Client, partitions: readonly TieredPartition[]): Promise<Gap[]> {

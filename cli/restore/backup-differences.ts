@@ -1,7 +1,7 @@
 /** The differences that come from which backups are used. */
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { ChosenTopic } from './choose.ts';
-import type { Difference } from './differences.ts';
+import type { RestoreDifference } from './differences.ts';
 import { some } from './notes.ts';
 import type { PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
@@ -22,12 +22,15 @@ export async function hasTransactions(topics: PlannedRecords['topics'], among: r
 }
 
 /** What is known only from a backup that is older than the time of the restore. */
-export async function earlierStates(topics: PlannedRecords['topics'], atMs: number | null): Promise<Difference[]> {
+export async function earlierStates(
+  topics: PlannedRecords['topics'],
+  atMs: number | null,
+): Promise<RestoreDifference[]> {
   const all = [...topics.keys()];
   const timeOf = ({ manifest }: ChosenTopic): number => Math.min(manifest.takenAtMs, atMs ?? manifest.takenAtMs);
   const newestMs = all.reduce((max, topic) => Math.max(max, timeOf(topic)), 0);
   const older = all.filter((topic) => timeOf(topic) < (atMs ?? newestMs));
-  const found: Difference[] = [];
+  const found: RestoreDifference[] = [];
   if (all.some(({ before }) => before !== null)) {
     const text = 'A topic or a configuration that came and went between two backups is in neither of them';
     found.push({ kind: 'configuration', topic: null, needsFlag: false, text });
@@ -44,7 +47,11 @@ export async function earlierStates(topics: PlannedRecords['topics'], atMs: numb
 }
 
 /** Splits the warnings of the backups into differences and notes. */
-export function backupWarnings(topics: readonly ChosenTopic[], differences: Difference[], notes: string[]): void {
+export function backupWarnings(
+  topics: readonly ChosenTopic[],
+  differences: RestoreDifference[],
+  notes: string[],
+): void {
   const used = topics.flatMap((topic) => (topic.before === null ? [topic] : [topic.before, topic]));
   for (const [{ id, warnings }, own] of Map.groupBy(used, ({ manifest }) => manifest)) {
     const names = new Set(own.map(({ entry }) => entry.name));

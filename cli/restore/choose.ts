@@ -2,7 +2,7 @@
 import type { Manifest, TopicEntry } from '../backup/manifest.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import { CommandError } from '../kit/command-error.ts';
-import type { Difference } from './differences.ts';
+import type { RestoreDifference } from './differences.ts';
 import { timeText } from './time.ts';
 
 export interface BackedTopic {
@@ -19,7 +19,7 @@ export interface Choice {
   readonly topics: readonly ChosenTopic[];
   /** The backup of the whole cluster that has the users, permissions and quotas; null if only topics are restored. */
   readonly whole: Manifest | null;
-  readonly differences: readonly Difference[];
+  readonly differences: readonly RestoreDifference[];
 }
 
 export interface Backups {
@@ -40,7 +40,7 @@ export async function choose(backups: Backups, wanted: readonly string[] | null,
   const earlier = await collect(backups, earlierIds, names, names !== null);
   const later = await collect(backups, laterIds, names, false);
   const topics: ChosenTopic[] = [];
-  const differences: Difference[] = [];
+  const differences: RestoreDifference[] = [];
   for (const name of names ?? [...new Set([...earlier.topics.keys(), ...later.topics.keys()])].sort()) {
     const [before, after] = [earlier.topics.get(name), later.topics.get(name)];
     if (before !== undefined) {
@@ -72,7 +72,13 @@ function isSameTopic(one: BackedTopic, other: BackedTopic): boolean {
 }
 
 /** The topic was made again between two backups. Only the timestamps of the new one tell when, and they may be old. */
-async function eitherTopic(backups: Backups, old: BackedTopic, next: BackedTopic, atMs: number, found: Difference[]) {
+async function eitherTopic(
+  backups: Backups,
+  old: BackedTopic,
+  next: BackedTopic,
+  atMs: number,
+  found: RestoreDifference[],
+) {
   const hasOldStamps = await backups.hadRecords(next, old.manifest.takenAtMs);
   const isNew = !hasOldStamps && (await backups.hadRecords(next, atMs));
   const change = `it was created again between backups ${old.manifest.id} and ${next.manifest.id}`;

@@ -10,7 +10,7 @@ import type { BackupPlace } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import { CommandError } from '../kit/command-error.ts';
 import type { Choice } from './choose.ts';
-import type { Difference } from './differences.ts';
+import type { RestoreDifference } from './differences.ts';
 import { timeText } from './time.ts';
 
 /** Null if the manifest is damaged; that is reported if the restore needs it. */
@@ -57,7 +57,7 @@ export async function displacedBackup(
   ids: readonly string[],
   { topics, whole }: Choice,
   wanted: readonly string[] | null,
-): Promise<Difference[]> {
+): Promise<RestoreDifference[]> {
   const used = whole ?? topics.map(({ manifest }) => manifest).sort((a, b) => b.takenAtMs - a.takenAtMs)[0];
   if (used === undefined) return [];
   const isSameCluster = (other: Manifest | null) => other?.clusterId === used.clusterId && sharesTopics(other, used);

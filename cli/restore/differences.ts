@@ -21,7 +21,7 @@ export type DifferenceKind =
   | 'offsets'
   | 'other-cluster';
 
-export interface Difference {
+export interface RestoreDifference {
   readonly kind: DifferenceKind;
   /** By its name in the backup; null if the difference is not about one topic. */
   readonly topic: string | null;
@@ -36,16 +36,16 @@ export interface Difference {
   readonly text: string;
 }
 
-export function differenceText({ topic, text }: Difference): string {
+export function differenceText({ topic, text }: RestoreDifference): string {
   return topic === null ? text : `Topic ${topic}: ${text}`;
 }
 
 /** The end is exclusive. */
-export interface OffsetRange {
+export interface OffsetInterval {
   readonly startOffset: number;
   readonly endOffset: number;
 }
 
-export function rangeText(partition: number, { startOffset, endOffset }: OffsetRange): string {
+export function rangeText(partition: number, { startOffset, endOffset }: OffsetInterval): string {
   return `${startOffset} to ${endOffset - 1} of partition ${partition}`;
 }

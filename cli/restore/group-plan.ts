@@ -2,7 +2,7 @@
 import type { GroupsPart, Manifest } from '../backup/manifest.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type Position, positionsAt } from './commits.ts';
-import type { Difference } from './differences.ts';
+import type { RestoreDifference } from './differences.ts';
 import { addOffset, groupIn, type PlannedGroup } from './groups.ts';
 import { some } from './notes.ts';
 import type { PlannedTopic } from './plan.ts';
@@ -16,7 +16,7 @@ export interface GroupFacts {
   readonly atMs: number | null;
   readonly outcomes: Outcomes;
   usesTransactions(): Promise<boolean>;
-  readonly differences: Difference[];
+  readonly differences: RestoreDifference[];
   groups(manifest: Manifest): Promise<GroupsPart>;
 }
 
@@ -43,7 +43,7 @@ export async function planGroups(topics: readonly PlannedTopic[], whole: Manifes
   return [...planned.values()];
 }
 
-function inexact(topic: string, positions: readonly Position[]): Difference[] {
+function inexact(topic: string, positions: readonly Position[]): RestoreDifference[] {
   const doubtful = positions.filter(({ isExact }) => !isExact);
   return [...Map.groupBy(doubtful, ({ isTransactional }) => isTransactional)].map(([needsFlag, own]) => {
     const groups = [...new Set(own.map(({ group }) => group))].sort();
@@ -56,7 +56,7 @@ function inexact(topic: string, positions: readonly Position[]): Difference[] {
 
 /** What cannot be told for each group. */
 async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atMs: number, facts: GroupFacts) {
-  const found: Difference[] = [];
+  const found: RestoreDifference[] = [];
   const fromMs = Math.max(part.historyFromMs, part.incompleteUntilMs ?? 0);
   if (fromMs > atMs) {
     const text = `The backups know every commit only from ${timeText(fromMs)} on. A group that was deleted before then may get no offsets`;

@@ -1,7 +1,7 @@
 /** The records of one partition in one or two backups. */
 import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
 import type { OpenTransaction, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
-import type { OffsetRange } from './differences.ts';
+import type { OffsetInterval } from './differences.ts';
 
 export interface History {
   readonly startOffset: number;
@@ -53,7 +53,7 @@ export function hasDiverged(before: PartitionEntry, after: PartitionEntry): bool
 }
 
 /** The offsets that no segment has: they were deleted between two backups, or their segment is damaged. */
-export function holesOf({ segments, startOffset, endOffset }: History): OffsetRange[] {
+export function holesOf({ segments, startOffset, endOffset }: History): OffsetInterval[] {
   return [...segments.map((each) => each.startOffset), endOffset]
     .map((end, index) => ({
       startOffset: Math.max(startOffset, (segments[index - 1]?.endOffset ?? -1) + 1),

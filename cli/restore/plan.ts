@@ -17,7 +17,7 @@ import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
 import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
 import type { PartitionCut } from './cut.ts';
-import { type Difference, differenceText } from './differences.ts';
+import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
 import { epochsOf } from './history.ts';
@@ -78,7 +78,7 @@ export interface RestorePlan {
   /** What the user should know, in sentences. */
   readonly notes: readonly string[];
   /** Those that need no flag are also among the notes. */
-  readonly differences: readonly Difference[];
+  readonly differences: readonly RestoreDifference[];
   /** Why the restore cannot begin; null if it can. */
   readonly obstacle: string | null;
 }

@@ -37,7 +37,7 @@ export interface PlannedRecords {
   readonly isVerified: boolean;
 }
 
-export interface RecordOptions {
+export interface RecordPlanOptions {
   readonly atMs: number | null;
   readonly verify: boolean;
   readonly mayBorrow: boolean;
@@ -48,7 +48,7 @@ interface Source extends Pick<PartitionRecords, 'records' | 'entry' | 'before'> 
   readonly topic: ChosenTopic;
 }
 
-export async function planRecords(place: BackupPlace, chosen: readonly ChosenTopic[], options: RecordOptions) {
+export async function planRecords(place: BackupPlace, chosen: readonly ChosenTopic[], options: RecordPlanOptions) {
   const { atMs, mayBorrow } = options;
   const listed = await sourcesOf(place, chosen, atMs);
   const segments = listed.flatMap(({ records }) => records.history.segments);

@@ -12,7 +12,7 @@ import { DamagedBackup } from '../backup/documents.ts';
 import type { SegmentEntry, TopicEntry } from '../backup/manifest.ts';
 import { storedSegment } from '../backup/place.ts';
 import { type BatchFacts, Cutter, type ProducerFacts } from './cut.ts';
-import type { OffsetRange } from './differences.ts';
+import type { OffsetInterval } from './differences.ts';
 import { epochAt, type History } from './history.ts';
 import { markerBatch } from './made-batches.ts';
 
@@ -77,7 +77,7 @@ export class BackedPartition {
   }
 
   /** The transactions that are open before a hole may have ended within it, and must not take a later marker for theirs. */
-  private async abortsIn({ startOffset, endOffset }: OffsetRange, last: SegmentEntry): Promise<Uint8Array> {
+  private async abortsIn({ startOffset, endOffset }: OffsetInterval, last: SegmentEntry): Promise<Uint8Array> {
     const epoch = epochAt(this.history.segments, last.endOffset);
     const aborts = [...(await this.producersAfter(last))].flatMap(([producerId, { open }]) =>
       open === null ? [] : { producerId, producerEpoch: open.producerEpoch, isCommit: false },

@@ -1,6 +1,6 @@
 /** How a restored topic may differ from the topic at that time. Pure. */
 import type { ChosenTopic } from './choose.ts';
-import { type Difference, type DifferenceKind, rangeText } from './differences.ts';
+import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
 import { some } from './notes.ts';
 import type { PartitionRecords } from './records.ts';
@@ -13,7 +13,7 @@ const usualDelayMs = 1000;
 export function topicDifferences(topic: ChosenTopic, partitions: readonly PartitionRecords[], atMs: number | null) {
   const isBetween = atMs !== null && atMs < topic.manifest.takenAtMs;
   const rules = isBetween ? [...recordRules(topic), damageRule] : [damageRule];
-  const found = rules.flatMap(({ kind, needsFlag, detail, text }): Difference[] => {
+  const found = rules.flatMap(({ kind, needsFlag, detail, text }): RestoreDifference[] => {
     const details = partitions.map((each) => [each.entry.partition, detail(each)] as const).filter(([, own]) => own);
     if (details.length === 0) return [];
     const where = { topic: topic.entry.name, partitions: details.map(([partition]) => partition) };
@@ -107,7 +107,7 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
 }
 
 /** A mistyped year must not pass for an empty topic. */
-function emptiness({ entry, before }: ChosenTopic, partitions: readonly PartitionRecords[]): Difference[] {
+function emptiness({ entry, before }: ChosenTopic, partitions: readonly PartitionRecords[]): RestoreDifference[] {
   const isEmpty = partitions.every(({ cut, records }) => cut.endOffset <= records.history.startOffset);
   if (before !== null || !isEmpty || entry.sizeBytes === 0) return [];
   const text = 'the backup has records, but none from that time or before, so the topic will be empty';
@@ -115,13 +115,13 @@ function emptiness({ entry, before }: ChosenTopic, partitions: readonly Partitio
 }
 
 /** Backups know the configuration and the number of partitions only at their own times. */
-function settingChanges({ entry, manifest, before }: ChosenTopic, partitionCount: number): Difference[] {
+function settingChanges({ entry, manifest, before }: ChosenTopic, partitionCount: number): RestoreDifference[] {
   const note = (kind: DifferenceKind, text: string) => ({ kind, topic: entry.name, needsFlag: false, text });
   if (before === null) {
     const text = `no backup has it from before that time, so it gets the configuration and partitions of backup ${manifest.id}, and the records that are stamped early enough`;
     return [note('configuration', text)];
   }
-  const found: Difference[] = [];
+  const found: RestoreDifference[] = [];
   const [then, later] = [before.entry.configs, entry.configs];
   const changes = Object.keys({ ...then, ...later })
     .filter((key) => then[key] !== later[key])

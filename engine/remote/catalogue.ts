@@ -1,13 +1,13 @@
 import type { RemoteEvent } from './metadata-records.ts';
 import { partitionDeletion } from './metadata-records.ts';
-import { type OffsetRange, withRange } from './missing-offsets.ts';
+import { type InclusiveRange, withRange } from './missing-offsets.ts';
 import { PartitionCatalogue } from './partition-catalogue.ts';
 import { segmentState, type TieredPartition, tieredKey } from './segment-metadata.ts';
 
 /** All segments in the tier, as the records of `__remote_log_metadata` describe them. */
 export class Catalogue {
   private readonly byKey = new Map<string, PartitionCatalogue>();
-  private readonly deleted = new Map<string, readonly OffsetRange[]>();
+  private readonly deleted = new Map<string, readonly InclusiveRange[]>();
 
   /** Undefined if the partition has no segments in the tier. The object is valid until its last segment is deleted. */
   of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalogue | undefined {
@@ -15,7 +15,7 @@ export class Catalogue {
   }
 
   /** The offsets of finished segments whose deletion was replayed, ascending. */
-  deletedRanges(partition: Omit<TieredPartition, 'topic'>): readonly OffsetRange[] {
+  deletedRanges(partition: Omit<TieredPartition, 'topic'>): readonly InclusiveRange[] {
     return this.deleted.get(tieredKey(partition)) ?? [];
   }
 

@@ -2,7 +2,7 @@
 import type { Lineage } from './lineage.ts';
 import type { PartitionCatalogue } from './partition-catalogue.ts';
 
-export interface OffsetRange {
+export interface InclusiveRange {
   readonly startOffset: number;
   /** Inclusive. */
   readonly endOffset: number;
@@ -12,12 +12,12 @@ interface TieredLog extends Lineage {
   readonly localLogStartOffset: number;
 }
 
-export function overlap(a: OffsetRange, b: OffsetRange): boolean {
+export function overlap(a: InclusiveRange, b: InclusiveRange): boolean {
   return a.startOffset <= b.endOffset && b.startOffset <= a.endOffset;
 }
 
 /** The log start that deletions prove: a leader raises its log start before it deletes a segment. */
-export function provenLogStart(deleted: readonly OffsetRange[], logStartOffset: number): number {
+export function provenLogStart(deleted: readonly InclusiveRange[], logStartOffset: number): number {
   const range = deleted.find(
     ({ startOffset, endOffset }) => startOffset <= logStartOffset && logStartOffset <= endOffset,
   );
@@ -25,7 +25,7 @@ export function provenLogStart(deleted: readonly OffsetRange[], logStartOffset: 
 }
 
 /** Adds a range to ascending ranges, and joins those that touch. */
-export function withRange(ranges: readonly OffsetRange[], added: OffsetRange): OffsetRange[] {
+export function withRange(ranges: readonly InclusiveRange[], added: InclusiveRange): InclusiveRange[] {
   const before = ranges.filter(({ endOffset }) => endOffset + 1 < added.startOffset);
   const after = ranges.filter(({ startOffset }) => startOffset > added.endOffset + 1);
   const touched = ranges.slice(before.length, ranges.length - after.length);
@@ -39,8 +39,8 @@ export function missingRanges(
   catalogue: PartitionCatalogue | undefined,
   log: TieredLog,
   fromOffset: number,
-): OffsetRange[] {
-  const missing: OffsetRange[] = [];
+): InclusiveRange[] {
+  const missing: InclusiveRange[] = [];
   for (let offset = fromOffset; offset < log.localLogStartOffset; ) {
     const found = catalogue?.next(offset, log);
     const nextOffset = Math.min(found?.segment.startOffset ?? Number.POSITIVE_INFINITY, log.localLogStartOffset);
@@ -53,7 +53,7 @@ export function missingRanges(
 export class UnlistedSegments extends Error {
   override readonly name = 'UnlistedSegments';
 
-  constructor(partition: string, { startOffset, endOffset }: OffsetRange) {
+  constructor(partition: string, { startOffset, endOffset }: InclusiveRange) {
     super(`__remote_log_metadata lists no segment for offsets ${startOffset} to ${endOffset} of ${partition}`);
   }
 }

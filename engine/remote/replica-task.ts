@@ -5,7 +5,7 @@ import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
 import type { Link } from './link.ts';
 import { lostEpochs } from './lost-epochs.ts';
-import { missingRanges, type OffsetRange, overlap, UnlistedSegments } from './missing-offsets.ts';
+import { type InclusiveRange, missingRanges, overlap, UnlistedSegments } from './missing-offsets.ts';
 import type { ListedSegment } from './partition-catalogue.ts';
 import type { Remover } from './remover.ts';
 import { segmentState, type TieredPartition } from './segment-metadata.ts';
@@ -109,7 +109,7 @@ export class ReplicaTask {
     return retainedFrom(catalogue, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
   }
 
-  private reportMissing(view: services.LogView): OffsetRange[] {
+  private reportMissing(view: services.LogView): InclusiveRange[] {
     const { metadata, health } = this.parts;
     const name = nameOf(this.partition);
     const missing = missingRanges(metadata.partition(this.partition), view, view.logStartOffset);
@@ -118,7 +118,7 @@ export class ReplicaTask {
     return missing;
   }
 
-  private doomed(view: services.LogView, missing: readonly OffsetRange[]): ListedSegment[] {
+  private doomed(view: services.LogView, missing: readonly InclusiveRange[]): ListedSegment[] {
     const catalogue = this.parts.metadata.partition(this.partition);
     const nowMs = this.parts.clock.monotonicMs();
     const dangling = (catalogue?.segments ?? []).filter(
@@ -138,7 +138,7 @@ export class ReplicaTask {
     view: services.LogView,
     backlog: Backlog,
     doomed: readonly ListedSegment[],
-    missing: readonly OffsetRange[],
+    missing: readonly InclusiveRange[],
   ): void {
     const catalogue = this.parts.metadata.partition(this.partition);
     const { isCopyDisabled } = view.rules;

@@ -1,7 +1,7 @@
 /** What was committed when, and what a restore may make of it. It knows nothing of segments, markers or manifests. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import type { Difference, DifferenceKind } from '../../../../cli/restore/differences.ts';
+import type { DifferenceKind, RestoreDifference } from '../../../../cli/restore/differences.ts';
 
 export interface ModelRecord {
   readonly offset: number;
@@ -46,7 +46,7 @@ export interface ModelBackup {
 export interface Restored {
   /** `timeMs` is the time whose state the plan says the topic gets. */
   readonly topics: ReadonlyMap<string, TopicState & { readonly timeMs: number }>;
-  readonly differences: readonly Difference[];
+  readonly differences: readonly RestoreDifference[];
 }
 
 /** The value of a record whose timestamp is a minute older than its write begins with this. */
@@ -189,10 +189,10 @@ function tableOf(records: readonly ModelRecord[]): Map<string, string | null> {
 
 /** What the plan has said about one topic. */
 class Announced {
-  private readonly all: readonly Difference[];
-  private readonly own: readonly Difference[];
+  private readonly all: readonly RestoreDifference[];
+  private readonly own: readonly RestoreDifference[];
 
-  constructor(all: readonly Difference[], topic: string) {
+  constructor(all: readonly RestoreDifference[], topic: string) {
     this.all = all;
     this.own = all.filter((each) => (each.topic ?? topic) === topic);
   }
@@ -214,8 +214,8 @@ class Announced {
     return this.about('offsets').some(({ groups }) => groups?.includes(group) ?? true);
   }
 
-  private about(kind: DifferenceKind, partition?: number): Difference[] {
-    const isThere = ({ partitions }: Difference) =>
+  private about(kind: DifferenceKind, partition?: number): RestoreDifference[] {
+    const isThere = ({ partitions }: RestoreDifference) =>
       partition === undefined || (partitions?.includes(partition) ?? true);
     return this.own.filter((each) => each.kind === kind && isThere(each));
   }

@@ -1,6 +1,6 @@
 /** A cluster of one node, the commands that the model runs on it, and what it holds. */
 import assert from 'node:assert/strict';
-import type { Difference } from '../../../../cli/restore/differences.ts';
+import type { RestoreDifference } from '../../../../cli/restore/differences.ts';
 import { patiently } from '../../../../cli/restore/leader.ts';
 import { type Client, connect } from '../../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
@@ -27,7 +27,7 @@ const small = {
 
 interface Summary {
   readonly topics: readonly { readonly topic: string; readonly state: string }[];
-  readonly differences: readonly Difference[];
+  readonly differences: readonly RestoreDifference[];
 }
 
 /** Notes come before the JSON. */

@@ -104,7 +104,9 @@ export function testPointsInTime(stage: () => Stage): void {
     assert.match(await restore(`--as remade-then --at ${time}`), /created again .* The old topic is restored/);
     assert.deepEqual(await valuesOf(client, 'remade-then'), ['old']);
   });
+}
 
+export function testDamageAndNotes(stage: () => Stage): void {
   test('records that no backup has copied and a time before all records are reported', async () => {
     const { client, write, backUp, restore, refused } = await begin(stage(), 'holed');
     await write('a');
@@ -119,9 +121,7 @@ export function testPointsInTime(stage: () => Stage): void {
     assert.deepEqual(await committedOf(client, first('filled')), [0, 3]);
     assert.match(await refused('--at 2020-01-01'), /none from that time or before/);
   });
-}
 
-export function testDamageAndNotes(stage: () => Stage): void {
   test('a missing, short or changed segment stops a restore before it writes, and the flag saves the others', async () => {
     const { client, place, write, backUp, restore, refused } = await begin(stage(), 'torn');
     const raw = new RawProducer(client, 'torn', 'torn');

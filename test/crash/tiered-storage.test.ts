@@ -47,9 +47,11 @@ async function create(name: string, leader: number): Promise<TieredTopic> {
   return new TieredTopic(client, name, store);
 }
 
-function limitCopies(node: number, bytesPerSecond: string): Promise<void> {
-  const set = new Map([['remote.log.manager.copy.max.bytes.per.second', bytesPerSecond]]);
-  return alterConfigs(client, { type: resourceType.broker, name: String(node) }, { set });
+/** Null lifts the quota, which outlasts a restart. */
+function limitCopies(node: number, bytesPerSecond: string | null): Promise<void> {
+  const key = 'remote.log.manager.copy.max.bytes.per.second';
+  const change = bytesPerSecond === null ? { remove: [key] } : { set: new Map([[key, bytesPerSecond]]) };
+  return alterConfigs(client, { type: resourceType.broker, name: String(node) }, change);
 }
 
 test('a store that is gone delays nothing but the copies, and status, metrics and log say why', async () => {
@@ -104,6 +106,7 @@ test('a leader is killed within a copy, and a topic is deleted while it is down'
   await deleted.tidy((segments) => segments.length === 0);
   await cluster.node(2).start();
   await until(async () => (await client.admin.topic('kept')).partitions[0].inSyncReplicas.length === 2);
+  await limitCopies(2, null);
 });
 
 test('DeleteRecords and retention move the log start through the tier, and a killed node keeps it', async () => {

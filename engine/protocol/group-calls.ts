@@ -102,7 +102,7 @@ export interface NamedMembers {
 export interface PastRebalance {
   /** Wall clock. */
   readonly atMs: number;
-  readonly protocol: 'classic' | 'consumer';
+  readonly protocol: 'classic' | 'consumer' | 'share' | 'streams';
   /** The generation, or the group's epoch, that began with it. */
   readonly epochOrGeneration: number;
   readonly reason: string;

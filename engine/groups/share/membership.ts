@@ -21,7 +21,7 @@ export function updateEpoch(context: GroupContext, served: ServedShareGroup, cau
   context.logger.info({ group: group.id, epoch, reason: why.reason }, 'a share group is rebalanced');
   context.count('shareRebalances', 1);
   const atMs = context.now.wallMs;
-  context.rebalances.begin({ ...why, atMs, groupId: group.id, protocol: 'consumer', epochOrGeneration: epoch });
+  context.rebalances.begin({ ...why, atMs, groupId: group.id, protocol: 'share', epochOrGeneration: epoch });
   return true;
 }
 

@@ -16,5 +16,5 @@ export function writeEpoch(
   context.logger.info({ group: groupId, epoch, reason: cause.reason }, 'a streams group is rebalanced');
   context.count('streamsRebalances', 1);
   const atMs = context.now.wallMs;
-  context.rebalances.begin({ ...cause, atMs, groupId, protocol: 'consumer', epochOrGeneration: epoch });
+  context.rebalances.begin({ ...cause, atMs, groupId, protocol: 'streams', epochOrGeneration: epoch });
 }

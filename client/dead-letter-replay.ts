@@ -1,21 +1,13 @@
 /** Sends dead letters back, once, and deletes them. Everything here throws KafkaError, NoAnswer and RangeError. */
-import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
-import { delayHeader } from '../engine/protocol/delay-headers.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
+import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
-import {
-  type DeadLetter,
-  type FailedRecord,
-  FailedRecords,
-  type LetterPlace,
-  letterAt,
-  lettersOf,
-  readReplays,
-  replaysTopic,
-  sizeOfRecord,
-} from './dead-letters.ts';
+import { type LetterPlace, letterAt, lettersOf, type StoredLetter, sizeOfRecord } from './dead-letter-format.ts';
+import { noteRecord, replaysTopic } from './dead-letter-notes.ts';
+import { Duplicates, LetterSources } from './dead-letter-sources.ts';
+import { isInternalName, ReplayTargets } from './dead-letter-targets.ts';
+import { readReplays } from './dead-letters.ts';
 import { KafkaError } from './errors.ts';
-import { partitionOfKey } from './partitioner.ts';
 import { type PlacedRecord, TransactionWriter } from './transaction-writer.ts';
 
 export interface ReplayOptions {
@@ -26,21 +18,46 @@ export interface ReplayOptions {
   readonly to?: string | undefined;
   /** Letters that were sent back before are sent again. */
   readonly again?: boolean | undefined;
+  /** The record at a letter's source counts as the one that failed, even if it is newer than the letter. */
+  readonly ignoreTimestamps?: boolean | undefined;
+  /** Nothing is written, so the outcome lacks what only brokers would refuse. */
+  readonly dryRun?: boolean | undefined;
+}
+
+export interface SkippedLetter extends LetterPlace {
+  readonly reason: string;
 }
 
 export interface ReplayOutcome {
-  readonly replayed: number;
-  readonly alreadyReplayed: number;
+  replayed: number;
+  alreadyReplayed: number;
   /** Letters without a record whose source has lost it, and letters that do not say where they came from. */
-  readonly gone: LetterPlace[];
+  readonly gone: SkippedLetter[];
+  /** Letters whose target is not confirmed, or did not take the record. */
+  readonly skipped: SkippedLetter[];
+  /** How many records each topic got. */
+  readonly targets: { readonly topic: string; count: number }[];
 }
+
+interface Pending {
+  readonly place: LetterPlace;
+  readonly record: PlacedRecord;
+  readonly notes: readonly PlacedRecord[];
+}
+
+type Routed = PlacedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
 
 /** The same for all replays, so that one that begins stops one that is under way: no letter is sent by both. */
 const transactionalId = 'millrace-dlq-replay';
-/** One transaction takes so many records and bytes, or one larger record. */
-const recordsAtOnce = 1000;
+/** So many letters and bytes are collected before they are written, or one larger record. */
+const lettersAtOnce = 500;
 const bytesAtOnce = 256 * 1024;
-const encoder = new TextEncoder();
+/** One record of a batch, or its size, may be the cause of these errors. */
+const recordErrors: ReadonlySet<number> = new Set([
+  errorCode.MESSAGE_TOO_LARGE,
+  errorCode.RECORD_LIST_TOO_LARGE,
+  errorCode.INVALID_RECORD,
+]);
 
 /**
  * A letter of a retry topic goes back to that topic, so only its group gets it again. A letter of a share group goes to
@@ -49,48 +66,111 @@ const encoder = new TextEncoder();
 export async function replayDeadLetters(
   client: Client,
   name: string,
-  { only, group, to, again = false }: ReplayOptions = {},
+  options: ReplayOptions = {},
 ): Promise<ReplayOutcome> {
+  const { only, group, to, again = false, dryRun = false } = options;
   const topic = await client.admin.topic(name);
-  const targets = new Targets(client, to);
-  await makeReplaysTopic(client);
-  const writer = new TransactionWriter(client, transactionalId);
-  await writer.begin();
+  const [sources, targets] = [new LetterSources(client), new ReplayTargets(client, name)];
+  const unusable = to === undefined ? null : await targets.topicRefusal(to);
+  if (unusable !== null) throw new RangeError(`nothing was replayed: ${unusable}`);
+  const writer = dryRun ? null : await beginWriting(client);
   // Only now are the notes complete.
-  const replays = await readReplays(client, topic);
-  const chosen: DeadLetter[] = [];
-  for (const place of only ?? []) chosen.push(await letterAt(client, topic, replays, place));
-  const records = new FailedRecords(client);
-  const outcome = { replayed: 0, alreadyReplayed: 0, gone: [] as LetterPlace[] };
-  const seen = new Set<string>();
-  const pending: PlacedRecord[] = [];
+  const notes = await readReplays(client, topic, sources);
+  const chosen: StoredLetter[] = [];
+  const places = new Map(only?.map((place) => [`${place.partition}:${place.offset}`, place]));
+  for (const place of places.values()) chosen.push(await letterAt(client, topic, place));
+  const outcome: ReplayOutcome = { replayed: 0, alreadyReplayed: 0, gone: [], skipped: [], targets: [] };
+  const duplicates = new Duplicates(sources);
+  const pending: Pending[] = [];
   let bytes = 0;
-  for await (const letter of only === undefined ? lettersOf(client, topic, replays) : chosen) {
-    if ((group !== undefined && letter.group !== group) || seen.has(letter.id)) continue;
-    seen.add(letter.id);
-    if (letter.replayedMs !== null && !again) {
+  const flush = async (): Promise<void> => {
+    const byPartition = Map.groupBy(pending.splice(0), ({ record }) => partitionName(record));
+    for (const batch of byPartition.values()) await write(writer, batch, outcome);
+    bytes = 0;
+  };
+  for await (const letter of only === undefined ? lettersOf(client, topic) : chosen) {
+    if (group !== undefined && letter.group !== group) continue;
+    const isReplayed = (await notes.replayedMs(letter)) !== null;
+    if (await duplicates.isRepeated(letter, isReplayed)) continue;
+    if (isReplayed && !again) {
       outcome.alreadyReplayed += 1;
       continue;
     }
-    const record = await records.of(letter);
-    const placed = record === null ? null : await targets.place(letter, record);
-    if (placed === null) {
-      outcome.gone.push({ partition: letter.partition, offset: letter.offset });
+    const place = { partition: letter.partition, offset: letter.offset };
+    const routed = await route(letter, sources, targets, options);
+    if ('reason' in routed) {
+      outcome[routed.list].push({ ...place, reason: routed.reason });
       continue;
     }
-    const size = sizeOfRecord(placed) + letter.id.length;
-    if (pending.length >= recordsAtOnce || bytes + size > bytesAtOnce) {
-      await writer.commit(pending.splice(0));
-      bytes = 0;
-    }
-    pending.push(placed, noteOf(letter.id, encoder.encode(placed.topic)));
+    const next = { place, record: routed, notes: notes.recordsOf(letter, routed.topic) };
+    const size = [routed, ...next.notes].reduce((sum, record) => sum + sizeOfRecord(record), 0);
+    if (pending.length >= lettersAtOnce || bytes + size > bytesAtOnce) await flush();
+    pending.push(next);
     bytes += size;
-    outcome.replayed += 1;
   }
-  await writer.commit(pending);
+  await flush();
   // Readers see a transaction when its markers are written, which is certain when the next one may begin.
-  await writer.begin();
+  if (outcome.replayed > 0) await writer?.begin();
   return outcome;
+}
+
+async function route(
+  letter: StoredLetter,
+  sources: LetterSources,
+  targets: ReplayTargets,
+  { to, ignoreTimestamps }: ReplayOptions,
+): Promise<Routed> {
+  const { target, hasRecord, retryTopic } = letter;
+  const topic = to ?? target;
+  if (topic === null) return { list: 'gone', reason: 'the letter names no topic; name one with --to' };
+  const found = await sources.recordOf(letter, ignoreTimestamps);
+  if (found.record === null) return missing(found.problem, target);
+  // With --to, a forged letter without a copy could still have a record of any topic copied there.
+  if (to === undefined || (!hasRecord && to !== target)) {
+    let refusal = await targets.refusal(letter);
+    if (refusal === null && retryTopic === null && !found.isFromSource) refusal = await targets.copyRefusal(topic);
+    if (refusal !== null) {
+      const isUsable = (await targets.topicRefusal(target!)) === null;
+      const advice = isUsable ? `if the letter is genuine, replay it with --to ${target}` : '--to names another topic';
+      return { list: 'skipped', reason: isUsable || hasRecord ? `${refusal}; ${advice}` : refusal };
+    }
+  }
+  return targets.place(letter, found.record, topic);
+}
+
+function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): Routed {
+  if (problem === 'denied')
+    return { list: 'skipped', reason: `the letter has no copy, and reading ${source} is denied` };
+  if (problem === 'gone') return { list: 'gone', reason: 'the letter has no copy, and the record is gone' };
+  const advice = "if only the producer's clock was ahead, add --ignore-timestamps";
+  return { list: 'gone', reason: `the record is gone: ${source} has a newer one at its offset; ${advice}` };
+}
+
+/**
+ * One transaction for one partition. If that refuses its batch, the transaction has no records yet, so consumers
+ * without read_committed get nothing twice when the letters are tried in halves.
+ */
+async function write(
+  writer: TransactionWriter | null,
+  batch: readonly Pending[],
+  outcome: ReplayOutcome,
+): Promise<void> {
+  const { topic } = batch[0]!.record;
+  const records = [...batch.map(({ record }) => record), ...batch.flatMap(({ notes }) => notes)];
+  const refusal = (await writer?.tryCommit(records)) ?? null;
+  if (refusal === null) {
+    outcome.replayed += batch.length;
+    const known = outcome.targets.find((each) => each.topic === topic);
+    if (known === undefined) outcome.targets.push({ topic, count: batch.length });
+    else known.count += batch.length;
+  } else if (refusal.topic !== topic) throw refusal.error;
+  else if (batch.length > 1 && recordErrors.has(refusal.error.code)) {
+    await write(writer, batch.slice(0, batch.length >> 1), outcome);
+    await write(writer, batch.slice(batch.length >> 1), outcome);
+  } else {
+    const reason = `${refusal.error.message.replace(/\.$/, '')}; --to names another topic`;
+    for (const { place } of batch) outcome.skipped.push({ ...place, reason });
+  }
 }
 
 /**
@@ -102,30 +182,44 @@ export async function purgeDeadLetters(
   name: string,
   { onlyReplayed = false }: { readonly onlyReplayed?: boolean | undefined } = {},
 ): Promise<number> {
+  if (isInternalName(name)) throw new RangeError(`nothing was deleted: ${name} is an internal topic`);
   const topic = await client.admin.topic(name);
-  const replays = await readReplays(client, topic);
-  const unneeded = new Set(replays.keys());
+  const notes = await readReplays(client, topic);
+  const [unneeded, needed] = [new Set(notes.keys), new Set<string>()];
+  const added: (PlacedRecord & { readonly timestampMs: number })[] = [];
   const ends = new Map<number, number>();
   const stopped = new Set<number>();
   let count = 0;
-  for await (const { partition, offset, replayedMs, id } of lettersOf(client, topic, replays)) {
-    if (onlyReplayed && replayedMs === null) stopped.add(partition);
-    if (stopped.has(partition)) unneeded.delete(id);
-    else {
-      ends.set(partition, offset + 1);
+  for await (const letter of lettersOf(client, topic)) {
+    const covering = await notes.covering(letter);
+    if (onlyReplayed && covering.length === 0) stopped.add(letter.partition);
+    const isKept = stopped.has(letter.partition);
+    if (!isKept) {
+      ends.set(letter.partition, letter.offset + 1);
       count += 1;
     }
+    if (covering.length === 0) continue;
+    const keys = notes.keysOf(letter);
+    for (const key of [...keys, ...covering.map((note) => note.key)]) unneeded.add(key);
+    if (isKept) for (const key of keys) needed.add(key);
+    // A letter gets its own note first: that of a duplicate goes, and one of an older release would pass to the next letter.
+    if (covering.length === 1 && covering[0]!.key === keys[0]) continue;
+    const timestampMs = covering[0]!.replayedMs;
+    for (const key of keys) added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs });
   }
+  await using producer = client.producer();
+  await Promise.all(added.map((record) => producer.send(record)));
   await client.admin.deleteRecords([...ends].map(([partition, offset]) => ({ topic: name, partition, offset })));
-  if (unneeded.size > 0) {
-    await using producer = client.producer();
-    await Promise.all([...unneeded].map((id) => producer.send(noteOf(id, null))));
-  }
+  await Promise.all(Array.from(unneeded.difference(needed), (key) => producer.send(noteRecord(key, null))));
   return count;
 }
 
-function noteOf(letterId: string, value: Uint8Array | null): PlacedRecord {
-  return { topic: replaysTopic, partition: 0, key: encoder.encode(letterId), value, headers: [] };
+async function beginWriting(client: Client): Promise<TransactionWriter> {
+  await makeReplaysTopic(client);
+  // A record may fit its topic only compressed, and every client can read gzip.
+  const writer = new TransactionWriter(client, transactionalId, 'gzip');
+  await writer.begin();
+  return writer;
 }
 
 async function makeReplaysTopic(client: Client): Promise<void> {
@@ -137,35 +231,5 @@ async function makeReplaysTopic(client: Client): Promise<void> {
     await admin.createTopic({ name: replaysTopic, partitions: 1, replicationFactor, configs });
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== errorCode.TOPIC_ALREADY_EXISTS) throw error;
-  }
-}
-
-/** Finds the partitions that records go back to. */
-class Targets {
-  private readonly client: Client;
-  private readonly chosen: string | undefined;
-  private readonly partitionCounts = new Map<string, number>();
-
-  constructor(client: Client, chosen: string | undefined) {
-    this.client = client;
-    this.chosen = chosen;
-  }
-
-  async place({ retryTopic, source, offset }: DeadLetter, record: FailedRecord): Promise<PlacedRecord | null> {
-    const topic = this.chosen ?? retryTopic ?? source?.topic;
-    if (topic === undefined) return null;
-    const count = this.partitionCounts.get(topic) ?? (await this.client.admin.topic(topic)).partitions.length;
-    this.partitionCounts.set(topic, count);
-    const { key, value, headers } = record;
-    let partition = key === null ? offset % count : partitionOfKey(key, count);
-    if (topic === source?.topic && source.partition < count) partition = source.partition;
-    if (topic !== retryTopic) return { topic, partition, key, value, headers };
-    const added: Record<string, string> = { [delayHeader.retryNow]: 'true' };
-    // If the record fails again, its next letter still says where it first was.
-    for (const part of ['topic', 'partition', 'offset'] as const) {
-      if (source !== null) added[deadLetterHeader[part]] = String(source[part]);
-    }
-    const more = Object.entries(added).map(([name, text]) => ({ key: name, value: encoder.encode(text) }));
-    return { topic, partition, key, value, headers: [...headers, ...more] };
   }
 }

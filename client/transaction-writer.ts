@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { compressionCodec } from '../engine/base/codec.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { BatchBuilder } from '../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../native-bindings/checksum.ts';
+import { compression } from '../native-bindings/compression.ts';
 import { byTopic, partitionName } from './ask-leaders.ts';
 import type { CallOptions, Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
@@ -15,12 +17,29 @@ export interface PlacedRecord extends TopicPartition {
   readonly headers: readonly NamedHeader[];
 }
 
+/** A topic did not take its records. Nothing of the transaction was committed. */
+export interface TopicRefusal {
+  readonly topic: string;
+  readonly error: KafkaError;
+}
+
+/** After these errors it is certain that the batch was not appended, so its sequence numbers are still free. */
+const refusals: ReadonlySet<number> = new Set([
+  errorCode.MESSAGE_TOO_LARGE,
+  errorCode.RECORD_LIST_TOO_LARGE,
+  errorCode.INVALID_RECORD,
+  errorCode.POLICY_VIOLATION,
+  errorCode.TOPIC_AUTHORIZATION_FAILED,
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
 const transactionTimeoutMs = 60_000;
 const requestWaitMs = 30_000;
 /** While the transaction before is being ended, the coordinator asks to try again. */
 const pauseMs = 20;
 /** The last versions in which the client adds partitions itself, and keeps its epoch (before KIP-890). */
 const versions = { addPartitions: 3, produce: 11, end: 4 } as const;
+/** Compression would make a smaller batch larger. */
+const minCompressedBytes = 256;
 const encoder = new TextEncoder();
 
 /**
@@ -31,12 +50,14 @@ export class TransactionWriter {
   private readonly client: Client;
   private readonly transactionalId: string;
   private readonly toCoordinator: CallOptions;
+  private readonly codec: keyof typeof compressionCodec;
   private producerId = -1n;
   private producerEpoch = -1;
   private readonly sequences = new Map<string, number>();
 
-  constructor(client: Client, transactionalId: string) {
+  constructor(client: Client, transactionalId: string, codec: keyof typeof compressionCodec = 'none') {
     this.client = client;
+    this.codec = codec;
     this.transactionalId = transactionalId;
     this.toCoordinator = { coordinatorOf: { transaction: transactionalId }, isRepeatable: true };
   }
@@ -55,20 +76,31 @@ export class TransactionWriter {
 
   /** After an error the writer must `begin` again. */
   async commit(records: readonly PlacedRecord[]): Promise<void> {
-    if (records.length === 0) return;
-    const batches = [...Map.groupBy(records, partitionName).values()];
-    await this.addPartitions(batches.map(([first]) => first!));
-    try {
-      for (const batch of batches) await this.produce(batch);
-    } catch (error) {
-      // Readers need not wait for the time-out. If this fails as well, the first error is the one to tell.
-      await Promise.allSettled([this.end(false)]);
-      throw error;
-    }
-    await this.end(true);
+    const refusal = await this.tryCommit(records);
+    if (refusal !== null) throw refusal.error;
   }
 
-  private addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
+  /** As `commit`, but after a refusal the writer goes on without `begin`, which would stop a later writer. */
+  async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRefusal | null> {
+    if (records.length === 0) return null;
+    const batches = [...Map.groupBy(records, partitionName).values()];
+    const notAdded = await this.addPartitions(batches.map(([first]) => first!));
+    if (notAdded !== null) return notAdded;
+    for (const batch of batches) {
+      try {
+        await this.produce(batch);
+      } catch (error) {
+        // Readers need not wait for the time-out. If this fails as well, the first error is the one to tell.
+        const [aborted] = await Promise.allSettled([this.end(false)]);
+        if (aborted.status === 'rejected' || !(error instanceof KafkaError && refusals.has(error.code))) throw error;
+        return { topic: batch[0]!.topic, error };
+      }
+    }
+    await this.end(true);
+    return null;
+  }
+
+  private async addPartitions(partitions: readonly TopicPartition[]): Promise<TopicRefusal | null> {
     const request = {
       v3AndBelowTransactionalId: this.transactionalId,
       v3AndBelowProducerId: this.producerId,
@@ -78,13 +110,21 @@ export class TransactionWriter {
       }),
     };
     const options = { ...this.toCoordinator, newestVersion: versions.addPartitions };
-    return this.whenFree(async () => {
-      const answer = await this.client.call(apiKey.AddPartitionsToTxn, request, options);
-      const codes = answer.resultsByTopicV3AndBelow.flatMap(({ resultsByPartition }) =>
-        resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
-      );
-      return codes.find((code) => code !== 0 && code !== errorCode.OPERATION_NOT_ATTEMPTED) ?? 0;
-    });
+    let failed: { readonly topic: string; readonly code: number } | undefined;
+    try {
+      await this.whenFree(async () => {
+        const answer = await this.client.call(apiKey.AddPartitionsToTxn, request, options);
+        const results = answer.resultsByTopicV3AndBelow.flatMap(({ name: topic, resultsByPartition }) =>
+          resultsByPartition.map(({ partitionErrorCode: code }) => ({ topic, code })),
+        );
+        failed = results.find(({ code }) => code !== 0 && code !== errorCode.OPERATION_NOT_ATTEMPTED);
+        return failed?.code ?? 0;
+      });
+      return null;
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.code !== failed?.code || !refusals.has(error.code)) throw error;
+      return { topic: failed.topic, error: new KafkaError(error.code, `topic ${failed.topic}`) };
+    }
   }
 
   private async produce(records: readonly PlacedRecord[]): Promise<void> {
@@ -97,7 +137,9 @@ export class TransactionWriter {
       const encoded = headers.map((header) => ({ key: encoder.encode(header.key), value: header.value }));
       builder.append(Date.now(), key, value, encoded);
     }
-    const topicData = [{ name: topic, partitionData: [{ index: partition, records: builder.build(checksum) }] }];
+    const isLarge = builder.sizeBytes > minCompressedBytes;
+    const batch = await builder.buildCompressed(checksum, compression, compressionCodec[isLarge ? this.codec : 'none']);
+    const topicData = [{ name: topic, partitionData: [{ index: partition, records: batch }] }];
     const request = { transactionalId, acks: -1, timeoutMs: requestWaitMs, topicData };
     const options = { leaderOf: { topic, partition }, newestVersion: versions.produce, isRepeatable: true };
     const answer = await this.client.call(apiKey.Produce, request, options);

@@ -1,16 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { purgeDeadLetters, replayDeadLetters } from '../../client/dead-letter-replay.ts';
-import {
-  type DeadLetter,
-  deadLetterTopics,
-  type LetterPlace,
-  listDeadLetters,
-  readDeadLetter,
-} from '../../client/dead-letters.ts';
+import type { LetterPlace } from '../../client/dead-letter-format.ts';
+import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../client/dead-letter-replay.ts';
+import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../client/dead-letters.ts';
 import { CommandError } from '../kit/command-error.ts';
-import { type CommonOptions, type Context, type Row, wholeNumber } from './context.ts';
+import { type CommonOptions, type Context, printable, type Row, wholeNumber } from './context.ts';
 
 interface ListOptions {
   readonly group?: string;
@@ -23,6 +18,8 @@ interface ReplayOptions {
   readonly group?: string;
   readonly to?: string;
   readonly again?: true;
+  readonly ignoreTimestamps?: true;
+  readonly dryRun?: true;
 }
 
 interface PurgeOptions {
@@ -34,6 +31,8 @@ type Format = CommonOptions['format'];
 
 /** A table shows so much of a message. */
 const messageLength = 80;
+/** A message names so many letters or topics, and a replay prints so many reasons. */
+const maxNamed = 20;
 
 export function addDlq(program: Command, context: Context): void {
   const dlq = program.command('dlq').description('dead letters of share groups and retry topics');
@@ -47,7 +46,7 @@ export function addDlq(program: Command, context: Context): void {
     .action(async (topic: string | undefined, options: ListOptions, command: Command) => {
       const from = options.from === undefined ? undefined : placeOf(options.from);
       await context.withClient(command, async (client, { format }) => {
-        if (topic === undefined) return context.print(await deadLetterTopics(client), format);
+        if (topic === undefined) return listTopics(client, format, context);
         const { letters, next } = await listDeadLetters(client, topic, { ...options, from });
         context.print(
           letters.map((letter) => letterRow(letter, format === 'table')),
@@ -70,18 +69,19 @@ export function addDlq(program: Command, context: Context): void {
     .description('send letters back, each once: to their retry topic, or to the partition of their share group')
     .option('--all', 'all letters that were not sent back yet')
     .option('-g, --group <group>', 'only the letters of this group')
-    .option('--to <topic>', 'send them to this topic')
+    .option('--to <topic>', 'send them to this topic, also if their own target is refused')
     .option('--again', 'also letters that were sent back before')
+    .option('--ignore-timestamps', 'take the record at the source of a letter even if it is newer than the letter')
+    .option('--dry-run', 'only show the targets, and the letters that would be skipped')
     .action(async (topic: string, places: string[], options: ReplayOptions, command: Command) => {
       if (places.length > 0 === (options.all === true)) throw new CommandError('name either some letters or --all');
       const only = options.all === true ? undefined : places.map(placeOf);
       await context.withClient(command, async (client, { format }) => {
-        const { replayed, alreadyReplayed, gone } = await replayDeadLetters(client, topic, { ...options, only });
-        context.print([{ replayed, alreadyReplayed, gone: gone.length }], format);
-        if (gone.length === 0) return;
-        const some = gone.slice(0, 20).map(placeText).join(' ');
-        context.streams.stderr.write(`not sent back, because the record is gone or its topic is not named: ${some}\n`);
-        context.status = 1;
+        const { gone, skipped, targets, ...counts } = await replayDeadLetters(client, topic, { ...options, only });
+        const names = targets.map((each) => (format === 'json' ? each.topic : `${each.topic} (${each.count})`));
+        context.print([{ ...counts, gone: gone.length, skipped: skipped.length, targets: names }], format);
+        if (options.dryRun === true) context.streams.stderr.write('dry run: nothing was written\n');
+        reportSkipped([...skipped, ...gone], context);
       });
     });
 
@@ -96,6 +96,29 @@ export function addDlq(program: Command, context: Context): void {
         context.print([{ deleted: await purgeDeadLetters(client, topic, { onlyReplayed: replayed }) }], format);
       });
     });
+}
+
+async function listTopics(client: Client, format: Format, context: Context): Promise<void> {
+  const { topics, denied } = await deadLetterTopics(client);
+  context.print(topics, format);
+  if (denied.length > 0) context.streams.stderr.write(`left out, because DescribeConfigs is denied: ${some(denied)}\n`);
+}
+
+function reportSkipped(letters: readonly SkippedLetter[], context: Context): void {
+  if (letters.length === 0) return;
+  const { stderr } = context.streams;
+  const byReason = [...Map.groupBy(letters, ({ reason }) => reason)];
+  for (const [reason, own] of byReason.slice(0, maxNamed)) {
+    stderr.write(`not sent back (${printable(reason)}): ${some(own.map(placeText))}\n`);
+  }
+  const others = byReason.slice(maxNamed).flatMap(([, own]) => own.map(placeText));
+  if (others.length > 0) stderr.write(`not sent back for other reasons: ${some(others)}\n`);
+  context.status = 1;
+}
+
+function some(names: readonly string[]): string {
+  const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
+  return `${names.slice(0, maxNamed).join(' ')}${more}`;
 }
 
 async function show(client: Client, topic: string, place: LetterPlace, format: Format, context: Context) {
@@ -119,13 +142,16 @@ function bytesCell(name: string, bytes: Uint8Array | null): Row {
 }
 
 function letterRow(letter: DeadLetter, isShort: boolean): Row {
-  const { source, message } = letter;
+  const { source, message, target, refusal } = letter;
   const isCut = isShort && message !== null && message.length > messageLength;
   return {
     letter: placeText(letter),
     time: timeText(letter.timestampMs),
     group: letter.group,
     source: source === null ? null : `${source.topic} ${placeText(source)}`,
+    ...(isShort
+      ? { target: target !== null && refusal !== null ? `${target} (refused)` : target }
+      : { target, refusal }),
     deliveries: letter.deliveryCount,
     replayed: letter.replayedMs === null ? null : timeText(letter.replayedMs),
     message: isCut ? `${message.slice(0, messageLength - 1)}…` : message,

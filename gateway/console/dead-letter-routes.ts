@@ -17,6 +17,7 @@ const replay = object({
   only: optional(listOf(object({ partition: whole(0), offset: whole(0) }), 1, lettersOnPage)),
   group: optional(filledText),
   again: optional(flag),
+  dryRun: optional(flag),
 });
 const purge = object({ onlyReplayed: flag });
 
@@ -28,8 +29,12 @@ export function deadLetterRoutes(services: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/dead-letters',
-      summary: 'The topics for dead letters, and how many each holds',
-      handle: async () => deadLetterTopics(await client()),
+      query: { withDenied: 'boolean' },
+      summary: 'The topics for dead letters, and how many each holds; `withDenied` adds those whose configs are denied',
+      handle: async (call) => {
+        const found = await deadLetterTopics(await client());
+        return call.flag('withDenied') ? found : found.topics;
+      },
     },
     {
       method: 'GET',
@@ -99,6 +104,7 @@ function summaryOf(letter: DeadLetter): object {
     ...{ partition, offset, timestampMs, deliveryCount, replayedMs },
     source: source && { ...source, topic: cut(source.topic) },
     ...{ group: cut(letter.group), message: cut(letter.message), retryTopic: cut(letter.retryTopic) },
+    ...{ target: cut(letter.target), refusal: cut(letter.refusal) },
   };
 }
 

@@ -80,7 +80,14 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   const letter = page.getByRole('row').filter({ hasText: 'workers' });
   await letter.getByText('jobs-0 at 0').click();
   await letter.locator('pre', { hasText: markup }).waitFor();
-  assert.deepEqual((await cellsOf(page, 'billing')).slice(1, 6), ['billing', 'jobs-0 at 6', '2', markup, 'no']);
+  assert.deepEqual((await cellsOf(page, 'billing')).slice(1, 7), [
+    'billing',
+    'jobs-0 at 6',
+    '2',
+    markup,
+    'no',
+    'jobs.retry',
+  ]);
   assert.equal(await page.locator('main img').count(), 0, 'a user’s text stays text');
   await picture(page, 'dead-letters');
 
@@ -88,7 +95,7 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   assert.match(await answer(page, 'Send it back'), /Every group that reads this topic gets it again/);
   await letter.getByRole('button', { name: 'Send again' }).waitFor();
   await page.getByRole('button', { name: 'Send all back' }).click();
-  await answer(page, 'Send them back');
+  assert.match(await answer(page, 'Send them back'), /Targets: jobs\.retry \(1 record\)/);
   await page.getByText('Sent back: 1 record. Sent back before: 1 record.').waitFor();
   const jobs = await broker.read('jobs', { committed: true });
   assert.deepEqual(

@@ -12,6 +12,7 @@ import { resourceType } from '../../client/describe-configs.ts';
 import { groupOffsets } from '../../client/groups.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { retryOf } from '../../client/retries.ts';
+import { setShareGroupOffsets } from '../../client/share-groups.ts';
 import { TransactionWriter } from '../../client/transaction-writer.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
@@ -67,6 +68,11 @@ test('letters of share groups are listed, shown, sent back once and deleted, wit
   for (const value of ['a', 'b', 'c', 'd']) {
     await producer.send({ topic: 'jobs', value, headers: [{ key: 'trace', value }] });
   }
+  for (const name of ['workers', 'others']) {
+    const set = new Map([['errors.deadletterqueue.topic.name', 'dlq.jobs']]);
+    await alterConfigs(client, { type: resourceType.group, name }, { set });
+    await setShareGroupOffsets(client, name, [{ topic: 'jobs', partition: 0, offset: 4 }]);
+  }
   await sendLetter('dlq.jobs', 'jobs', 0, 'a');
   await sendLetter('dlq.jobs', 'jobs', 1, null);
   await sendLetter('dlq.jobs', 'jobs', 2, null);
@@ -77,18 +83,21 @@ test('letters of share groups are listed, shown, sent back once and deleted, wit
 
   assert.deepEqual(await rowsOf('list'), [{ topic: 'dlq.jobs', count: 5 }]);
   const table = await dlq('list', 'dlq.jobs', '--limit', '3');
-  assert.match(table.stdout, /\n0:2 +\S+Z +workers +jobs 0:2 +5 +- +bad 2\n$/);
+  assert.match(table.stdout, /\n0:2 +\S+Z +workers +jobs 0:2 +jobs +5 +- +bad 2\n$/);
   assert.equal(table.stderr, 'there are more: --from 0:4\n');
   assert.equal((await rowsOf('list', 'dlq.jobs', '--group', 'others')).length, 1);
   const [shown] = await rowsOf('show', 'dlq.jobs', '0:2');
   assert.deepEqual([shown.record, shown.value, shown.headers], ['at its source', 'c', ['trace=c']]);
   assert.equal((await rowsOf('show', 'dlq.jobs', '0:1'))[0].record, 'gone');
 
-  assert.deepEqual(await rowsOf('replay', 'dlq.jobs', '0:0'), [{ replayed: 1, alreadyReplayed: 0, gone: 0 }]);
+  const outcome = (replayed: number, alreadyReplayed: number, gone: number) => [
+    { replayed, alreadyReplayed, gone, skipped: 0, targets: replayed > 0 ? ['jobs'] : [] },
+  ];
+  assert.deepEqual(await rowsOf('replay', 'dlq.jobs', '0:0'), outcome(1, 0, 0));
   const all = await dlq('replay', 'dlq.jobs', '--all', '--format', 'json');
-  assert.deepEqual(JSON.parse(all.stdout), [{ replayed: 2, alreadyReplayed: 1, gone: 1 }]);
+  assert.deepEqual(JSON.parse(all.stdout), outcome(2, 1, 1));
   assert.deepEqual([all.status, /gone.*: 0:1\n/.test(all.stderr)], [1, true]);
-  assert.deepEqual(await rowsOf('replay', 'dlq.jobs', '0:3'), [{ replayed: 0, alreadyReplayed: 1, gone: 0 }]);
+  assert.deepEqual(await rowsOf('replay', 'dlq.jobs', '0:3'), outcome(0, 1, 0));
   assert.deepEqual(await valuesIn('jobs'), ['c', 'd', 'a', 'c', 'd']);
 
   assert.deepEqual(await rowsOf('purge', 'dlq.jobs', '--replayed'), [{ deleted: 1 }]);
@@ -214,6 +223,7 @@ test('a record that fails comes back after each pause, waits for its dead-letter
   assert.deepEqual(letter, {
     ...{ letter: '0:0', group: 'billing', source: 'orders 0:1', deliveries: 3, replayed: null, message: 'no 3' },
     ...{ retryTopic: 'billing.retry', record: 'in the letter', key: 'k', value: 'broken', headers: ['trace=7'] },
+    ...{ target: 'billing.retry', refusal: null },
   });
 
   assert.equal((await rowsOf('replay', 'dlq.billing', '--all'))[0].replayed, 1);

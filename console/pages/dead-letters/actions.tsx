@@ -2,20 +2,36 @@
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { countOf } from '../../texts.ts';
-import { type Letter, lettersAddress } from './letter.tsx';
+import { type Letter, lettersAddress, type Spot } from './letter.tsx';
 
 interface Replayed {
   readonly replayed: number;
   readonly alreadyReplayed: number;
   readonly gone: readonly unknown[];
+  readonly skipped: readonly (Spot & { readonly reason: string })[];
+  readonly targets: readonly { readonly topic: string; readonly count: number }[];
+}
+
+/** A sentence names so many of the skipped letters. */
+const maxNamed = 3;
+
+const askReplay = (topic: string, which: object) => ask<Replayed>(`${lettersAddress(topic)}/replays`, 'POST', which);
+
+function skippedText({ skipped }: Replayed): string {
+  const named = skipped
+    .slice(0, maxNamed)
+    .map(({ partition, offset, reason }) => ` ${partition}:${offset}: ${reason}.`);
+  return skipped.length === 0 ? '' : `Skipped: ${countOf(skipped.length, 'letter')}.${named.join('')}`;
 }
 
 async function replay(topic: string, which: object): Promise<string> {
-  const { replayed, alreadyReplayed, gone } = await ask<Replayed>(`${lettersAddress(topic)}/replays`, 'POST', which);
+  const outcome = await askReplay(topic, which);
+  const { replayed, alreadyReplayed, gone } = outcome;
   return [
     `Sent back: ${countOf(replayed, 'record')}.`,
     alreadyReplayed > 0 && `Sent back before: ${countOf(alreadyReplayed, 'record')}.`,
     gone.length > 0 && `No longer to be found: ${countOf(gone.length, 'record')}.`,
+    skippedText(outcome),
   ]
     .filter(Boolean)
     .join(' ');
@@ -40,17 +56,25 @@ export async function sendOne(topic: string, letter: Letter): Promise<string> {
 
 /** `group` is empty for all groups. */
 export async function sendAll(topic: string, group: string): Promise<string> {
+  const which = group === '' ? {} : { group };
+  const plan = await askReplay(topic, { ...which, dryRun: true });
+  const targets = plan.targets.map((each) => `${each.topic} (${countOf(each.count, 'record')})`);
   const isAgreed = await agreed({
     title: `Send back all dead letters ${group === '' ? '' : `of ${group} `}in ${topic}?`,
     action: 'Send them back',
     children: (
-      <p>
-        Those that were sent back before are left out. A record of a share group is written to the end of its topic,
-        where every group gets it again. A record from a retry topic goes back there.
-      </p>
+      <>
+        <p class="name">
+          Targets: {targets.join(', ') || 'none'}. {skippedText(plan)}
+        </p>
+        <p>
+          Those that were sent back before are left out. A record of a share group is written to the end of its topic,
+          where every group gets it again. A record from a retry topic goes back there.
+        </p>
+      </>
     ),
   });
-  return isAgreed ? replay(topic, group === '' ? {} : { group }) : '';
+  return isAgreed ? replay(topic, which) : '';
 }
 
 export async function purge(topic: string, onlyReplayed: boolean): Promise<string> {

@@ -20,6 +20,9 @@ export interface Letter extends Spot {
   readonly message: string | null;
   /** Null for the letters of share groups. */
   readonly retryTopic: string | null;
+  /** The topic that a replay writes to, and why it would refuse to. */
+  readonly target: string | null;
+  readonly refusal: string | null;
   readonly replayedMs: number | null;
 }
 

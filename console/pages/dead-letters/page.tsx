@@ -75,7 +75,7 @@ interface TableProps {
 function LetterTable({ topic, letters, button }: TableProps) {
   return (
     <Table
-      heads={['Time', 'Group', 'What failed', '#Deliveries', 'Why', 'Sent back', '']}
+      heads={['Time', 'Group', 'What failed', '#Deliveries', 'Why', 'Sent back', 'Target', '']}
       rows={letters?.map((letter) => [
         <Time ms={letter.timestampMs} />,
         letter.group && <NameLink page="groups" name={letter.group} />,
@@ -83,8 +83,13 @@ function LetterTable({ topic, letters, button }: TableProps) {
         letter.deliveryCount ?? '?',
         <span class="name">{letter.message}</span>,
         letter.replayedMs === null ? <span class="soft">no</span> : <Time ms={letter.replayedMs} />,
+        <span class="name">
+          {letter.target}
+          {letter.refusal !== null && <span class="soft"> (refused: {letter.refusal})</span>}
+        </span>,
         <Changes>
-          {button(letter.replayedMs === null ? 'Send back' : 'Send again', () => sendOne(topic, letter))}
+          {letter.refusal === null &&
+            button(letter.replayedMs === null ? 'Send back' : 'Send again', () => sendOne(topic, letter))}
         </Changes>,
       ])}
       empty="No dead letters here."

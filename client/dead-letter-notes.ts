@@ -1,0 +1,139 @@
+/**
+ * The notes in `_millrace_replays`, which say which dead letters were replayed. The timestamp of a note is the time of
+ * the replay, and its value is the target. TOPIC-ID in a key is the id of the dead-letter topic.
+ *
+ * - `letter TOPIC-ID FINGERPRINT TIMESTAMP` is the note of one letter.
+ * - `TOPIC-ID ORIGIN` is the only note that older releases read and write. It is written for them too, with a header.
+ *   One without the header stands for the first letter of that origin, since they took all others for duplicates.
+ */
+import type { Client } from './client.ts';
+import type { KnownTopic } from './cluster.ts';
+import { lettersIn, type StoredLetter } from './dead-letter-format.ts';
+import type { LetterSources } from './dead-letter-sources.ts';
+import { readStored } from './read-stored.ts';
+import type { PlacedRecord } from './transaction-writer.ts';
+
+export const replaysTopic = '_millrace_replays';
+
+export interface ReplayNote {
+  readonly key: string;
+  /** The timestamp of the letter that was replayed. */
+  readonly letterMs: number;
+  readonly replayedMs: number;
+  /** Written under a topic id that no longer exists: a restore may have given the dead-letter topic a new one. */
+  readonly isInherited: boolean;
+}
+
+type OriginNote = Omit<ReplayNote, 'letterMs'>;
+
+const hasLetterNote = { key: 'millrace.has-letter-note', value: null };
+/** Brokers write shorter origins; a longer one could make the batch of notes too large. */
+const maxOriginLength = 4000;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+/** The notes of one dead-letter topic, as they were when they were read. Throws KafkaError, NoAnswer. */
+export class ReplayNotes {
+  /** The keys of all notes under the topic's present id. */
+  readonly keys = new Set<string>();
+  private readonly topic: KnownTopic;
+  private readonly sources: LetterSources;
+  private readonly byFingerprint = new Map<string, ReplayNote[]>();
+  /** The notes of older releases. */
+  private readonly byOrigin = new Map<string, OriginNote>();
+
+  private constructor(topic: KnownTopic, sources: LetterSources) {
+    this.topic = topic;
+    this.sources = sources;
+  }
+
+  static async read(client: Client, topic: KnownTopic, sources: LetterSources): Promise<ReplayNotes> {
+    const notes = new ReplayNotes(topic, sources);
+    const topics = await client.admin.allTopics();
+    if (!topics.some(({ name }) => name === replaysTopic)) return notes;
+    const otherIds = new Set<string>(topics.map(({ id }) => id).filter((id) => id !== topic.id));
+    const latest = new Map<string, { readonly replayedMs: number; readonly isOld: boolean }>();
+    for await (const record of readStored(client, { topic: replaysTopic, partition: 0 })) {
+      const key = decoder.decode(record.key ?? undefined);
+      if (otherIds.has(topicIdIn(key))) continue;
+      if (record.value === null) latest.delete(key);
+      else latest.set(key, { replayedMs: record.timestampMs, isOld: record.headers.length === 0 });
+    }
+    for (const [key, { replayedMs, isOld }] of latest) {
+      const note = { key, replayedMs, isInherited: topicIdIn(key) !== topic.id };
+      if (!note.isInherited) notes.keys.add(key);
+      const [kind, , fingerprint, letterMs] = key.split(' ', 4);
+      if (kind === 'letter') notes.add(fingerprint, { ...note, letterMs: Number(letterMs) });
+      else if (isOld) notes.byOrigin.set(key.slice(kind.length + 1), note);
+    }
+    await notes.assignOldNotes(client);
+    return notes;
+  }
+
+  get size(): number {
+    return this.keys.size;
+  }
+
+  /** The notes of the letter and of its duplicates, the last replay first. */
+  async covering(letter: StoredLetter): Promise<ReplayNote[]> {
+    const found = [];
+    for (const note of this.byFingerprint.get(letter.fingerprint) ?? []) {
+      const isLater = letter.timestampMs > Math.max(note.replayedMs, note.letterMs);
+      // A restored letter is older than its note; one in a recreated dead-letter topic is not.
+      if (note.isInherited && isLater) continue;
+      // An equal letter after the replay may be about the replayed record, at the same offset of a recreated topic.
+      if ((await this.sources.isSameRecord(letter, note.letterMs)) ?? (letter.hasRecord && !isLater)) found.push(note);
+    }
+    return found.sort((a, b) => b.replayedMs - a.replayedMs);
+  }
+
+  async replayedMs(letter: StoredLetter): Promise<number | null> {
+    return (await this.covering(letter))[0]?.replayedMs ?? null;
+  }
+
+  /** The key of the letter's note, then that of its origin. */
+  keysOf({ fingerprint, timestampMs, origin }: StoredLetter): string[] {
+    const own = `letter ${this.topic.id} ${fingerprint} ${timestampMs}`;
+    return origin.length > maxOriginLength ? [own] : [own, `${this.topic.id} ${origin}`];
+  }
+
+  /** What a replay writes. The note of an older release stays, because it may be the only one of another letter. */
+  recordsOf(letter: StoredLetter, target: string): PlacedRecord[] {
+    const old = this.byOrigin.get(letter.origin);
+    return this.keysOf(letter).flatMap((key) => (key === old?.key ? [] : noteRecord(key, target)));
+  }
+
+  private add(fingerprint: string, note: ReplayNote): void {
+    const notes = this.byFingerprint.get(fingerprint) ?? [];
+    notes.push(note);
+    this.byFingerprint.set(fingerprint, notes);
+  }
+
+  private async assignOldNotes(client: Client): Promise<void> {
+    const unassigned = new Map(this.byOrigin);
+    const lastMs = this.byOrigin.values().reduce((max, { replayedMs }) => Math.max(max, replayedMs), 0);
+    for (const { partition } of this.topic.partitions) {
+      if (unassigned.size === 0) return;
+      for await (const letter of lettersIn(client, this.topic.name, { partition, offset: 0 })) {
+        if (letter.timestampMs > lastMs) break;
+        const note = unassigned.get(letter.origin);
+        if (note === undefined || letter.timestampMs > note.replayedMs) continue;
+        // The origin of such a letter is its own offset, which every dead-letter topic has.
+        if (note.isInherited && letter.target === null) continue;
+        unassigned.delete(letter.origin);
+        this.add(letter.fingerprint, { ...note, letterMs: letter.timestampMs });
+      }
+    }
+  }
+}
+
+/** Without a target it deletes the note. */
+export function noteRecord(key: string, target: string | null): PlacedRecord {
+  const value = target === null ? null : encoder.encode(target);
+  return { topic: replaysTopic, partition: 0, key: encoder.encode(key), value, headers: [hasLetterNote] };
+}
+
+function topicIdIn(key: string): string {
+  const [first, second] = key.split(' ', 2);
+  return first === 'letter' ? second : first;
+}

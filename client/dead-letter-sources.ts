@@ -1,0 +1,134 @@
+/**
+ * Compares dead letters with the partitions that they came from. A letter names its source by topic name and offset,
+ * and a recreated topic uses both again. Timestamps tell the two apart: all its records are newer than the letter.
+ */
+import { errorCode } from '../engine/protocol/errors.ts';
+import { partitionName } from './ask-leaders.ts';
+import type { Client } from './client.ts';
+import type { TopicPartition } from './cluster.ts';
+import { type FailedRecord, isTopicName, ownHeaders, type StoredLetter } from './dead-letter-format.ts';
+import type { PartitionOffset } from './delete-records.ts';
+import { KafkaError } from './errors.ts';
+import type { Place } from './list-offsets.ts';
+import type { ReadRecord } from './read-records.ts';
+import { fetchStored } from './read-stored.ts';
+
+/** `isFromSource` is false for the letter's own copy, which nothing confirms. */
+export type FoundRecord =
+  | { readonly record: FailedRecord; readonly isFromSource: boolean }
+  | { readonly record: null; readonly problem: 'gone' | 'newer' | 'denied' };
+
+interface LogRange {
+  readonly startOffset: number;
+  /** The timestamp of the first record; infinite if there is none. */
+  readonly firstMs: number;
+}
+
+/** How far a producer's clock may be ahead of the broker's, in a partition that is older than the letter. */
+const maxClockSkewMs = 60_000;
+
+/** For one command or request: it remembers what brokers said. Throws KafkaError, NoAnswer. */
+export class LetterSources {
+  private readonly client: Client;
+  private readonly ranges = new Map<string, LogRange | 'gone' | 'denied'>();
+  private last: { readonly name: string; readonly records: ReadonlyMap<number, ReadRecord> } | null = null;
+
+  constructor(client: Client) {
+    this.client = client;
+  }
+
+  /** The record of a share group is read from its source while that has it. Neighbours cost one Fetch together. */
+  async recordOf(letter: StoredLetter, ignoresTimestamps = false): Promise<FoundRecord> {
+    const { key, value, headers, source, hasRecord, timestampMs } = letter;
+    const copyOr = (problem: 'gone' | 'newer' | 'denied'): FoundRecord =>
+      hasRecord ? { record: { key, value, headers }, isFromSource: false } : { record: null, problem };
+    if (source === null || letter.retryTopic !== null) return copyOr('gone');
+    const range = await this.rangeOf(source);
+    if (typeof range === 'string') return copyOr(range);
+    const found = await this.read(source);
+    if (typeof found === 'string') return copyOr(found);
+    const skewMs = range.firstMs <= timestampMs ? maxClockSkewMs : 0;
+    if (found.timestampMs > timestampMs + skewMs && !ignoresTimestamps) return copyOr('newer');
+    if (hasRecord && !(isEqual(found.key, key) && isEqual(found.value, value))) return copyOr('gone');
+    return { record: { key: found.key, value: found.value, headers: ownHeaders(found) }, isFromSource: true };
+  }
+
+  /**
+   * Whether the letter with the same fingerprint that was written at `otherMs` is about the same record. Null: the
+   * source no longer tells.
+   */
+  async isSameRecord(letter: StoredLetter, otherMs: number): Promise<boolean | null> {
+    const [earlierMs, laterMs] = [Math.min(letter.timestampMs, otherMs), Math.max(letter.timestampMs, otherMs)];
+    if (earlierMs === laterMs) return true;
+    const place = letter.retrySource ?? letter.source;
+    if (place === null) return false;
+    const range = await this.rangeOf(place);
+    if (typeof range === 'string') return null;
+    if (range.firstMs <= earlierMs) return true;
+    return range.firstMs <= laterMs && range.startOffset <= place.offset ? false : null;
+  }
+
+  private async rangeOf(source: TopicPartition): Promise<LogRange | 'gone' | 'denied'> {
+    if (!isTopicName(source.topic)) return 'gone';
+    const name = partitionName(source);
+    const range = this.ranges.get(name) ?? (await orDenied(this.askRange(source)));
+    this.ranges.set(name, range);
+    return range;
+  }
+
+  private async askRange({ topic, partition }: TopicPartition): Promise<LogRange | 'gone'> {
+    const { admin } = this.client;
+    // Unlike ListOffsets and Fetch, this does not wait for a topic or partition that was deleted.
+    if (partition >= ((await admin.findTopic(topic))?.partitions.length ?? 0)) return 'gone';
+    const ask = async (at: Place) => (await admin.offsets([{ topic, partition, at }]))[0]!;
+    const [start, first] = await Promise.all([ask('earliest'), ask({ timestampMs: 0 })]);
+    const firstMs = first.offset < 0 ? Number.POSITIVE_INFINITY : first.timestampMs;
+    return { startOffset: start.offset, firstMs };
+  }
+
+  private async read({ topic, partition, offset }: PartitionOffset): Promise<ReadRecord | 'gone' | 'denied'> {
+    const name = partitionName({ topic, partition });
+    if (this.last?.name !== name || !this.last.records.has(offset)) {
+      const fetched = await orDenied(fetchStored(this.client, { topic, partition }, offset));
+      if (fetched === 'denied') return fetched;
+      this.last = { name, records: new Map(fetched?.records.map((record) => [record.offset, record])) };
+    }
+    return this.last.records.get(offset) ?? 'gone';
+  }
+}
+
+/** Recognizes the letters that a broker wrote twice, because its leader changed in between. */
+export class Duplicates {
+  private readonly sources: LetterSources;
+  /** By fingerprint: the timestamp of the last letter that was no duplicate. */
+  private readonly seen = new Map<string, number>();
+
+  constructor(sources: LetterSources) {
+    this.sources = sources;
+  }
+
+  /**
+   * Whether this was asked before for a letter about the same record. If the source cannot tell, equal copies count as
+   * one record. A letter that was replayed never hides one that was not.
+   */
+  async isRepeated(letter: StoredLetter, isReplayed: boolean): Promise<boolean> {
+    const key = `${letter.fingerprint} ${isReplayed}`;
+    const seenMs = this.seen.get(key);
+    if (seenMs !== undefined && ((await this.sources.isSameRecord(letter, seenMs)) ?? letter.hasRecord)) return true;
+    this.seen.set(key, letter.timestampMs);
+    return false;
+  }
+}
+
+async function orDenied<T>(response: Promise<T>): Promise<T | 'denied'> {
+  try {
+    return await response;
+  } catch (error) {
+    if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return 'denied';
+    throw error;
+  }
+}
+
+function isEqual(a: Uint8Array | null, b: Uint8Array | null): boolean {
+  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
+}

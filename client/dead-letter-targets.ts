@@ -1,0 +1,118 @@
+/**
+ * Decides where a replay may write. It writes with the operator's permissions to a topic that the letter names, and
+ * anyone with Write on the dead-letter topic can forge a letter. So the cluster's configuration must confirm the target.
+ */
+import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
+import { delayHeader } from '../engine/protocol/delay-headers.ts';
+import type { Client } from './client.ts';
+import { type FailedRecord, isTopicName, type StoredLetter } from './dead-letter-format.ts';
+import { forgeryRisk } from './dead-letter-writers.ts';
+import { type ConfigResource, describeConfigs, resourceType } from './describe-configs.ts';
+import { KafkaError } from './errors.ts';
+import { partitionOfKey } from './partitioner.ts';
+import { shareGroupOffsets } from './share-groups.ts';
+import type { PlacedRecord } from './transaction-writer.ts';
+
+const nameKey = 'errors.deadletterqueue.topic.name';
+/** Of a share group's id. */
+const maxGroupLength = 500;
+const encoder = new TextEncoder();
+
+/** Brokers, the schema registry and Millrace's commands keep their state in these. */
+export const isInternalName = (topic: string): boolean => /^(__|_millrace_|_schemas$)/.test(topic);
+
+/** For one command or request: it remembers what brokers said. A refusal is a reason for people; null is none. */
+export class ReplayTargets {
+  private readonly client: Client;
+  private readonly deadLetterTopic: string;
+  private readonly refusals = new Map<string, string | null>();
+  private readonly partitionCounts = new Map<string, number>();
+
+  constructor(client: Client, deadLetterTopic: string) {
+    this.client = client;
+    this.deadLetterTopic = deadLetterTopic;
+  }
+
+  /** Why no replay can write to the topic, whoever names it. */
+  async topicRefusal(topic: string): Promise<string | null> {
+    if (!isTopicName(topic)) return 'the target is not a valid topic name';
+    if (isInternalName(topic)) return `${topic} is an internal topic`;
+    return this.once(['topic', topic], async () => {
+      const found = await this.client.admin.findTopic(topic);
+      if (found === null) return `the topic ${topic} does not exist`;
+      this.partitionCounts.set(topic, found.partitions.length);
+      return null;
+    });
+  }
+
+  /** Why the letter does not go to the topic that it names. */
+  async refusal({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
+    if (target === null) return 'the letter names no topic';
+    const unusable = await this.topicRefusal(target);
+    if (unusable !== null) return unusable;
+    if (retryTopic !== null) return this.once(['retry', target], () => this.retryRefusal(target));
+    if (group === null || group === '' || group.length > maxGroupLength) {
+      return `the letter names no share group that reads ${target}`;
+    }
+    return this.once(['share', group, target], () => this.shareRefusal(group, target));
+  }
+
+  /**
+   * Why a copy that its source does not confirm is not written there. A retry topic's owner chose the dead-letter
+   * topic, but any reader of a topic can choose one for its own share group.
+   */
+  copyRefusal(topic: string): Promise<string | null> {
+    return this.once(['copy', topic], async () => {
+      const risk = await forgeryRisk(this.client, this.deadLetterTopic, topic);
+      return risk && `${topic} does not confirm the letter's copy of the record, and ${risk}`;
+    });
+  }
+
+  /** `topic` has passed `topicRefusal`. */
+  place({ retryTopic, source, offset }: StoredLetter, record: FailedRecord, topic: string): PlacedRecord {
+    const count = this.partitionCounts.get(topic)!;
+    const { key, value, headers } = record;
+    let partition = key === null ? offset % count : partitionOfKey(key, count);
+    if (topic === source?.topic && source.partition < count) partition = source.partition;
+    if (topic !== retryTopic) return { topic, partition, key, value, headers };
+    const added: Record<string, string> = { [delayHeader.retryNow]: 'true' };
+    // If the record fails again, its next letter still says where it first was.
+    for (const part of ['topic', 'partition', 'offset'] as const) {
+      if (source !== null) added[deadLetterHeader[part]] = String(source[part]);
+    }
+    const more = Object.entries(added).map(([name, text]) => ({ key: name, value: encoder.encode(text) }));
+    return { topic, partition, key, value, headers: [...headers, ...more] };
+  }
+
+  private async retryRefusal(topic: string): Promise<string | null> {
+    if (await this.namesThisTopic({ type: resourceType.topic, name: topic })) return null;
+    return `${topic} is not a retry topic whose dead letters go to ${this.deadLetterTopic}`;
+  }
+
+  private async shareRefusal(group: string, topic: string): Promise<string | null> {
+    if (!(await this.namesThisTopic({ type: resourceType.group, name: group }))) {
+      return `the dead letters of group ${group} do not go to ${this.deadLetterTopic}`;
+    }
+    // Describe is enough to subscribe to a topic, but only Read gives the group a start offset in it.
+    const offsets = await shareGroupOffsets(this.client, group);
+    const hasRead = offsets.some((each) => each.topic === topic && each.startOffset !== null);
+    return hasRead ? null : `the share group ${group} has not read ${topic}`;
+  }
+
+  private async namesThisTopic(resource: ConfigResource): Promise<boolean> {
+    const [configs] = await describeConfigs(this.client, [resource]);
+    return configs.some(({ name, value }) => name === nameKey && value?.trim() === this.deadLetterTopic);
+  }
+
+  private async once(question: readonly string[], ask: () => Promise<string | null>): Promise<string | null> {
+    const key = JSON.stringify(question);
+    if (!this.refusals.has(key)) this.refusals.set(key, await ask().catch(asRefusal));
+    return this.refusals.get(key) ?? null;
+  }
+}
+
+/** One letter whose group or topic is denied must not stop the others. */
+function asRefusal(error: unknown): string {
+  if (error instanceof KafkaError) return `the target cannot be checked (${error.message})`;
+  throw error;
+}

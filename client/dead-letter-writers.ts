@@ -1,0 +1,51 @@
+/** Whether ACLs let someone write dead letters who may not write to the topic that a replay would copy them to. */
+import { errorCode } from '../engine/protocol/errors.ts';
+import {
+  aclOperation,
+  aclPattern,
+  aclPermission,
+  aclResource,
+  everyUser,
+  wildcard,
+} from '../engine/security/acl-codes.ts';
+import type { RuleContent } from '../engine/security/rule-filter.ts';
+import { allRules } from './access-rules.ts';
+import type { Client } from './client.ts';
+import { KafkaError } from './errors.ts';
+
+/** The risk, as the end of a sentence; null if there is none. Throws KafkaError, NoAnswer. */
+export async function forgeryRisk(client: Client, deadLetterTopic: string, target: string): Promise<string | null> {
+  try {
+    const forger = forgerAmong((await allRules(client)) ?? [], deadLetterTopic, target);
+    return forger === null ? null : `${forger} may write to ${deadLetterTopic} but not to ${target}`;
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.code !== errorCode.CLUSTER_AUTHORIZATION_FAILED) throw error;
+    return `the ACLs that say who may write to ${deadLetterTopic} need Describe on the cluster`;
+  }
+}
+
+/** A principal that may write to the dead-letter topic, but not from the same hosts to the target. */
+export function forgerAmong(rules: readonly RuleContent[], deadLetterTopic: string, target: string): string | null {
+  const [allowed, denied] = [aclPermission.allow, aclPermission.deny].map((type) => writeRules(rules, target, type));
+  const includes = (wide: RuleContent, narrow: RuleContent, field: 'principal' | 'host'): boolean =>
+    wide[field] === narrow[field] || wide[field] === (field === 'host' ? wildcard : everyUser);
+  const overlap = (a: RuleContent, b: RuleContent, field: 'principal' | 'host'): boolean =>
+    includes(a, b, field) || includes(b, a, field);
+  for (const writer of writeRules(rules, deadLetterTopic, aclPermission.allow)) {
+    if (!allowed.some((rule) => includes(rule, writer, 'principal') && includes(rule, writer, 'host'))) {
+      return writer.principal;
+    }
+    const denial = denied.find((rule) => overlap(rule, writer, 'principal') && overlap(rule, writer, 'host'));
+    if (denial !== undefined) return writer.principal === everyUser ? denial.principal : writer.principal;
+  }
+  return null;
+}
+
+function writeRules(rules: readonly RuleContent[], topic: string, permissionType: number): RuleContent[] {
+  return rules.filter((rule) => {
+    if (rule.resourceType !== aclResource.Topic || rule.permissionType !== permissionType) return false;
+    if (rule.operation !== aclOperation.Write && rule.operation !== aclOperation.All) return false;
+    if (rule.patternType === aclPattern.prefixed) return topic.startsWith(rule.resourceName);
+    return rule.resourceName === topic || rule.resourceName === wildcard;
+  });
+}

@@ -1,10 +1,12 @@
+import { randomUUID } from 'node:crypto';
 import { HttpError } from './http-error.ts';
 
 /** Code that works on values calls itself for each level. */
 const mostLevels = 1000;
+/** A value can take two bytes of text and fifty times as much memory, so the length of a text is no limit. */
+const usualMaxValues = 1_000_000;
 
-/** JavaScript has these functions, but TypeScript's types lack them. */
-type Revive = (key: string, value: unknown, context: { readonly source?: string }) => unknown;
+/** JavaScript has this function, but TypeScript's types lack it. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 /**
@@ -37,29 +39,68 @@ export class WrittenNumber {
  */
 const careful = /(?:^|[\s:,[])-?(?:[\d.]{16}|\d+\.\d*0(?!\d)|\d[\d.]*[eE])/;
 
+export interface ValueLimit {
+  readonly maxValues?: number;
+  /** Gets the number of values in a long text before they take memory, and may throw. */
+  readonly counted?: (valueCount: number) => void;
+}
+
 /**
  * Reads JSON without a change to any number. Whole numbers beyond 2^53 become bigints, and others that JavaScript would
  * write differently a `WrittenNumber`. `withPlainNumbers` is for code that only knows numbers. Throws HttpError.
  */
-export function readJsonText(text: string, what = 'the body'): unknown {
-  refuseDeep(text, what);
+export function readJsonText(
+  text: string,
+  what = 'the body',
+  { maxValues = usualMaxValues, counted }: ValueLimit = {},
+): unknown {
+  if (text.length > mostLevels) {
+    const valueCount = countValues(text, what, maxValues);
+    counted?.(valueCount);
+  }
   try {
-    // A call for each value takes ten times as long as the rest.
-    if (!careful.test(text)) return JSON.parse(text);
-    return JSON.parse(text, keepNumber as (key: string, value: unknown) => unknown);
+    return careful.test(text) ? parseKeepingNumbers(text) : JSON.parse(text);
   } catch (error) {
     throw new HttpError(400, `${what} is not JSON: ${(error as Error).message}`);
   }
 }
 
+/** Begins the strings that stand for numbers while a text is parsed. No caller can know it. */
+const numberMark = randomUUID().slice(-12);
+const quoteOrNumber = /"|-?\d[\d.eE+-]*/g;
+
+/** A reviver would see each number's source too, but it takes microseconds for every value, and more for nested ones. */
+function parseKeepingNumbers(text: string): unknown {
+  // This also refuses invalid numbers, and numbers in place of names.
+  const plain: unknown = JSON.parse(text);
+  const parts: string[] = [];
+  let from = 0;
+  quoteOrNumber.lastIndex = 0;
+  for (let found = quoteOrNumber.exec(text); found !== null; found = quoteOrNumber.exec(text)) {
+    const [source] = found;
+    if (source === '"') quoteOrNumber.lastIndex = endOfText(text, found.index) + 1;
+    else if (source !== '-0' && String(Number(source)) !== source) {
+      parts.push(text.slice(from, found.index), `"${numberMark}${source}"`);
+      from = quoteOrNumber.lastIndex;
+    }
+  }
+  return from === 0 ? plain : withKeptNumbers(JSON.parse(parts.join('') + text.slice(from)));
+}
+
 /** Bigints with millions of digits take seconds, and no type of a schema has more digits than these. */
 const wholeNumber = /^-?\d{1,40}$/;
 
-const keepNumber: Revive = (_, value, { source }) => {
-  if (typeof value !== 'number' || source === undefined || String(value) === source) return value;
-  if (wholeNumber.test(source)) return Number.isSafeInteger(value) ? value : BigInt(source);
-  return new WrittenNumber(source);
-};
+/** Replaces the marked strings in place. */
+function withKeptNumbers(value: unknown): unknown {
+  if (typeof value === 'string' && value.startsWith(numberMark)) {
+    const source = value.slice(numberMark.length);
+    return wholeNumber.test(source) ? BigInt(source) : new WrittenNumber(source);
+  }
+  if (typeof value !== 'object' || value === null) return value;
+  const parts = value as Record<string | number, unknown>;
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) parts[key] = withKeptNumbers(parts[key]);
+  return value;
+}
 
 /** `indent` is the number of spaces for each level; without it, everything is on one line. */
 export function writeJson(value: unknown, indent?: number): string {
@@ -87,16 +128,22 @@ export function withPlainNumbers(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withPlainNumbers(each)]));
 }
 
-function refuseDeep(text: string, what: string): void {
-  if (text.length <= mostLevels) return;
+/** Counts without parsing; an empty list or object counts twice. Throws HttpError beyond the limits. */
+function countValues(text: string, what: string, maxValues: number): number {
   let level = 0;
-  for (let at = 0; at < text.length; at++) {
+  let count = 1;
+  for (let at = 0; at < text.length && count <= maxValues; at++) {
     const sign = text[at]!;
     if (sign === '"') at = endOfText(text, at);
+    else if (sign === ',') count++;
     else if (sign === ']' || sign === '}') level--;
-    else if ((sign === '[' || sign === '{') && ++level > mostLevels)
-      throw new HttpError(400, `${what} has more than ${mostLevels} levels`);
+    else if (sign === '[' || sign === '{') {
+      count++;
+      if (++level > mostLevels) throw new HttpError(400, `${what} has more than ${mostLevels} levels`);
+    }
   }
+  if (count > maxValues) throw new HttpError(413, `${what} has more than ${maxValues} values`);
+  return count;
 }
 
 /** The place of the quote that ends the text which begins at `start`. */

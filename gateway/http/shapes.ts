@@ -44,6 +44,15 @@ export function object<Known extends Fields>(
   };
 }
 
+/** An object with these fields. Others are ignored, as by Confluent's registry, whose newer clients add fields. */
+export function openObject<Known extends Fields>(fields: Known): ReturnType<typeof object<Known>> {
+  const strict = object(fields);
+  const { additionalProperties: _, ...schema } = strict.schema;
+  const known = (value: object): object =>
+    Object.fromEntries(Object.entries(value).filter(([name]) => Object.hasOwn(fields, name)));
+  return { schema, read: (value, name) => strict.read(isObject(value) ? known(value) : value, name) };
+}
+
 /** An object whose names are the caller's. */
 export function mapOf<Value>(values: Shape<Value>): Shape<Readonly<Record<string, Value>>> {
   return {

@@ -1,24 +1,14 @@
-import { anything, flag, int32, listOf, object, optional, text, type ValueOf } from '../http/shapes.ts';
+import { anything, flag, int32, listOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
 import { refused } from './errors.ts';
 import { withText } from './inheritance.ts';
 import type { Registration } from './new-versions.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import { type SchemaContent, schemaTypes } from './types.ts';
 
-const reference = object({ name: text, subject: text, version: int32 });
-
-/** What an answer has besides. People send one registry's answers to another. */
-const inAnswers = {
-  subject: optional(anything),
-  guid: optional(anything),
-  ts: optional(anything),
-  deleted: optional(anything),
-  maxId: optional(anything),
-  schemaTags: optional(anything),
-};
+const reference = openObject({ name: text, subject: text, version: int32 });
 
 /** The body of requests that bring a schema. */
-export const schemaShape = object({
+export const schemaShape = openObject({
   schema: optional(text),
   schemaType: optional(text),
   references: optional(listOf(reference)),
@@ -29,7 +19,6 @@ export const schemaShape = object({
   schemaTagsToAdd: optional(listOf(anything)),
   schemaTagsToRemove: optional(listOf(anything)),
   propagateSchemaTags: optional(flag),
-  ...inAnswers,
 });
 
 export type SchemaFields = ValueOf<typeof schemaShape>;

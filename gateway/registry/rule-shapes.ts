@@ -1,4 +1,4 @@
-import { flag, listOf, mapOf, object, oneOf, optional, type Shape, text } from '../http/shapes.ts';
+import { flag, listOf, mapOf, oneOf, openObject, optional, type Shape, text } from '../http/shapes.ts';
 import { refused } from './errors.ts';
 import { type Metadata, type Rule, type RuleSet, ruleKinds } from './types.ts';
 
@@ -6,7 +6,7 @@ const upgrades = ['UPGRADE', 'DOWNGRADE', 'UPDOWN'] as const;
 const transfers = ['WRITE', 'READ', 'WRITEREAD'] as const;
 
 const rule = withoutMissing(
-  object({
+  openObject({
     name: optional(text),
     doc: optional(text),
     kind: optional(oneOf('TRANSFORM', 'CONDITION')),
@@ -22,7 +22,7 @@ const rule = withoutMissing(
 );
 
 export const metadataShape: Shape<Metadata> = withoutMissing(
-  object({
+  openObject({
     tags: optional(mapOf(listOf(text))),
     properties: optional(mapOf(text)),
     sensitive: optional(listOf(text)),
@@ -30,7 +30,7 @@ export const metadataShape: Shape<Metadata> = withoutMissing(
 );
 
 export const ruleSetShape: Shape<RuleSet> = withoutMissing(
-  object({
+  openObject({
     migrationRules: optional(listOf(rule)),
     domainRules: optional(listOf(rule)),
     encodingRules: optional(listOf(rule)),

@@ -22,8 +22,13 @@ export interface ParsedSchema {
    * JSON schema may come and go. Throws TooManySteps.
    */
   unreadable(writer: ParsedSchema, steps?: Steps, isLenient?: boolean): Incompatibility[];
-  /** Encodes a value in JSON for a record. Throws HttpError if the value does not fit the schema. */
-  encode(value: unknown): Uint8Array;
+  /**
+   * Encodes a value in JSON for a record; in Protobuf as the first message, or the one at `messageIndexes`. Throws HttpError
+   * if the value does not fit the schema.
+   */
+  encode(value: unknown, messageIndexes?: readonly number[]): Uint8Array;
+  /** Which message of a Protobuf schema the bytes are. */
+  messageIndexes?(bytes: Uint8Array): number[];
   /** The reverse. Throws HttpError. */
   decode(bytes: Uint8Array): unknown;
   /** A decoded value as people write it, where that may differ: decimals and times. */
@@ -73,7 +78,8 @@ export function tooDeep(error: unknown): HttpError | undefined {
 /** The JSON in the text of a schema. Throws InvalidSchema. */
 export function readSchemaJson(text: string): unknown {
   try {
-    return readJsonText(text.replace(/^\uFEFF/, ''), 'the schema');
+    // Schemas have a max length, and long ones are read in processes with a memory limit.
+    return readJsonText(text.replace(/^\uFEFF/, ''), 'the schema', { maxValues: Number.POSITIVE_INFINITY });
   } catch (error) {
     if (error instanceof HttpError) throw new InvalidSchema(error.message);
     throw error;

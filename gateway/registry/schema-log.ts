@@ -9,8 +9,10 @@ import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Decision, SchemaLog } from './decision.ts';
+import { LegacyKeys } from './legacy-keys.ts';
 import type { RegistryState } from './state.ts';
-import { decodeRecord, encodeRecord, type StoredRecord } from './stored-records.ts';
+import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';
+import { type RegistryWarning, schemaTopicProblem, truncatedTopic } from './topic-check.ts';
 
 export interface SchemaTopic {
   readonly name: string;
@@ -73,6 +75,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   #topicId: string | null = null;
   /** The offset after the last record in the state. */
   #applied = 0;
+  /** The topic has lost records that the state has. Only a new topic ends that. */
+  #isTruncated = false;
+  readonly #legacyKeys = new LegacyKeys();
   readonly #waiting = new Set<PromiseWithResolvers<void>>();
   #writer: Writer | null = null;
   #turn: Promise<unknown> = Promise.resolve();
@@ -81,7 +86,10 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     this.#options = options;
   }
 
-  /** Resolves when the state has everything that was written before. If there is no topic yet, the state is empty. */
+  /**
+   * Resolves when the state has everything that was written before. If there is no topic yet, the state is empty. Throws
+   * HttpError for a topic that can expire or has lost records.
+   */
   ready(): Promise<void> {
     if (this.#whole !== null) return this.#whole;
     const whole = this.#catchUp().finally(() => {
@@ -94,10 +102,12 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   async #catchUp(): Promise<void> {
     const client = await this.#options.client();
     const { name } = this.#options.topic;
-    const topicId = (await client.admin.findTopic(name))?.id ?? null;
+    const topic = await client.admin.findTopic(name);
+    const topicId = topic?.id ?? null;
     if (topicId !== this.#topicId) this.#startOver();
     this.#topicId = topicId;
-    if (topicId === null) return;
+    if (topic === null) return;
+    refuseProblem((await schemaTopicProblem(client, topic)) ?? (this.#isTruncated ? truncatedTopic(name) : null));
     const [end] = await client.admin.offsets([{ topic: name, partition: 0, at: 'latest' }]);
     this.#read(client);
     await this.#until(end!.offset);
@@ -106,7 +116,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   /** The topic was deleted and created again. */
   #startOver(): void {
     this.#options.state.clear();
+    this.#legacyKeys.clear();
     this.#applied = 0;
+    this.#isTruncated = false;
   }
 
   write<Answer>(decide: () => Decision<Answer>): Promise<Answer> {
@@ -127,6 +139,8 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const caller = await this.#options.writer();
     if (!this.hasTopic) await this.#createTopic(caller, endMs);
     const client = await this.#options.client();
+    // The topic may have changed since it was read.
+    refuseProblem(await schemaTopicProblem(client, await client.admin.topic(this.#options.topic.name)));
     for (;;) {
       try {
         const writer = this.#present() ?? (await this.#takeOver(client, endMs));
@@ -196,8 +210,8 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   async #append(client: Client, writer: Writer, records: readonly StoredRecord[]): Promise<void> {
     const { name: topic } = this.#options.topic;
     const batch = new BatchBuilder({ ...writer, baseSequence: writer.sequence });
-    for (const record of records) {
-      const { key, value } = encodeRecord(record);
+    const encoded = records.flatMap((record) => this.#legacyKeys.encode(record));
+    for (const { key, value } of encoded) {
       batch.append(Date.now(), Buffer.from(key), value === null ? null : Buffer.from(value));
     }
     const partitionData = [{ index: 0, records: batch.build(checksum) }];
@@ -212,21 +226,23 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     });
     const { errorCode: code, baseOffset, errorMessage } = answer.responses[0]!.partitionResponses[0]!;
     refuseError(code, `topic ${topic}`, errorMessage);
-    writer.sequence += records.length;
+    writer.sequence += encoded.length;
     writer.usedMs = performance.now();
     this.#writer = writer;
-    await this.#until(Number(baseOffset) + records.length);
+    await this.#until(Number(baseOffset) + encoded.length);
   }
 
   /** Continues where the last reader ended. Applying old records again would reset the state for a while. */
   #read(client: Client): void {
     const partition = { topic: this.#options.topic.name, partition: 0, from: this.#applied };
-    const reader = client.reader({ partitions: [partition], outOfRange: 'earliest' });
+    const reader = client.reader({ partitions: [partition], outOfRange: null });
     this.#reader = reader;
     this.#reading = this.#readAll(reader).then(
       () => this.#ended(new NoAnswer('closed', 'the registry was closed')),
       async (error) => {
+        this.#isTruncated = error instanceof KafkaError && error.code === errorCode.OFFSET_OUT_OF_RANGE;
         this.#reader = null;
+        this.#writer = null;
         this.#whole = null;
         this.#ended(error);
         await reader.close().catch(() => undefined);
@@ -238,7 +254,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     while (this.#reader === reader) {
       const records = await reader.read();
       const position = reader.positions[0]?.offset ?? this.#applied;
-      // The log is shorter than before.
+      // A reader goes back only in a new topic of the same name.
       if ((records[0]?.offset ?? position) < this.#applied) this.#startOver();
       for (const record of records) this.#apply(record);
       // After the last record, the log may end with a marker.
@@ -249,8 +265,11 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   #apply({ offset, key, value }: ReadRecord): void {
     try {
-      const record = decodeRecord(textOf(key) ?? '', textOf(value));
-      if (record !== null) this.#options.state.apply(record);
+      const encoded = { key: textIn(key) ?? '', value: textIn(value) };
+      const record = decodeRecord(encoded.key, encoded.value);
+      if (record === null) return;
+      this.#options.state.apply(record);
+      this.#legacyKeys.note(encoded, record);
     } catch (error) {
       this.#options.passedOver(offset, (error as Error).message);
     }
@@ -283,6 +302,10 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 }
 
+function refuseProblem(problem: RegistryWarning | null): void {
+  if (problem !== null) throw new HttpError(50001, `${problem.what} ${problem.advice}`);
+}
+
 function refuseLate(endMs: number): void {
   if (performance.now() > endMs) throw new HttpError(50002, 'other registries keep writing: try again');
 }
@@ -294,10 +317,4 @@ function withoutCoordinator(error: unknown): never {
     50001,
     'the cluster has no coordinator of transactions, which gives registries their turn to write: transaction.state.log.replication.factor may ask for more brokers than there are',
   );
-}
-
-const utf8 = new TextDecoder();
-
-function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : utf8.decode(bytes);
 }

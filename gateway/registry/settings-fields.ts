@@ -1,11 +1,11 @@
-import { flag, object, settable, text, type ValueOf } from '../http/shapes.ts';
+import { flag, openObject, settable, text, type ValueOf } from '../http/shapes.ts';
 import { refused } from './errors.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import type { ConfigChanges } from './settings.ts';
 import { type CompatibilityLevel, compatibilityLevels } from './types.ts';
 
 /** A field that is null is taken back. */
-export const configShape = object({
+export const configShape = openObject({
   compatibility: settable(text),
   /** So it is called in answers. */
   compatibilityLevel: settable(text),

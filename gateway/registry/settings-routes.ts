@@ -1,5 +1,5 @@
 import { type Call, type Route, withBody } from '../http/route.ts';
-import { object, settable, text, type ValueOf } from '../http/shapes.ts';
+import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
 import { subjectOf, versionOf } from './answers.ts';
 import { isInvalid, refused } from './errors.ts';
 import type { Registry } from './registry.ts';
@@ -45,7 +45,7 @@ function configRoutes(registry: () => Promise<Registry>): Route[] {
   ];
 }
 
-const modeShape = object({ mode: settable(text) });
+const modeShape = openObject({ mode: settable(text) });
 
 function modeRoutes(registry: () => Promise<Registry>): Route[] {
   const get = async (call: Call): Promise<unknown> => {

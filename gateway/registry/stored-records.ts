@@ -179,3 +179,10 @@ function oneOf<Value>(values: readonly Value[], value: unknown): Value {
 function configOf({ subject: _, compatibilityLevel: level, ...config }: Record<string, unknown>): Config {
   return { ...config, ...((level ?? null) !== null && { compatibilityLevel: oneOf(compatibilityLevels, level) }) };
 }
+
+const utf8 = new TextDecoder();
+
+/** The key or value of a record, for `decodeRecord`. */
+export function textIn(bytes: Uint8Array | null): string | null {
+  return bytes === null ? null : utf8.decode(bytes);
+}

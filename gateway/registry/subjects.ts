@@ -6,6 +6,8 @@ export const defaultContext = '.';
 /** Has no subjects. Its settings apply to all contexts. */
 const globalContext = '.__GLOBAL';
 
+export const globalScope = `:${globalContext}:`;
+
 /** Stands for all contexts at the beginning of a prefix. */
 const anyContext = ':*:';
 
@@ -55,7 +57,7 @@ export function isSubjectName(subject: string, isScope: boolean): boolean {
 export function scopesOf(subject: string): string[] {
   const { context, name } = splitSubject(subject);
   const own = name === '' ? [] : [normalSubject(subject)];
-  return [...new Set([...own, subjectIn(context, ''), subjectIn(globalContext, '')])];
+  return [...new Set([...own, subjectIn(context, ''), globalScope])];
 }
 
 /** Whether the scope is that of a whole context, or of all, so that it needs no settings of its own. */
@@ -64,7 +66,7 @@ export function isTopScope(scope: string): boolean {
 }
 
 export function isGlobalScope(scope: string): boolean {
-  return scope === subjectIn(globalContext, '');
+  return scope === globalScope;
 }
 
 /** Tests whether subjects begin with a prefix, which may name a context, or all of them by `:*:`. */

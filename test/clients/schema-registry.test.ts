@@ -150,7 +150,7 @@ test('mistakes of callers get clear errors', async () => {
   assert.equal(await codes('PUT', '/mode', { mode: 'SOME' }), 42204);
   assert.equal(await codes('GET', '/schemas/ids/999'), 40403);
   assert.equal(await codes('POST', '/subjects/x/versions', []), 400);
-  assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schematype: 'AVRO' }), 422);
+  assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schemaType: 1 }), 400);
 });
 
 test('requests from pages of other sites are refused', async () => {

@@ -7,12 +7,13 @@ import { JsonReferences } from './references.ts';
 import { type Shape, ShapeReader } from './shape.ts';
 import { sortedText } from './sorted-text.ts';
 import { unreadableByJson } from './unreadable.ts';
+import { TimedValueCheck } from './value-misfits.ts';
 
 export function parseJsonSchema(text: string, dependencies: readonly Dependency[], isNew: boolean): ParsedSchema {
   const schema = readJsonFile(text);
   const others = dependencies.map(({ name, schema: other }) => ({ name, schema: readJsonFile(other) }));
   const shape = new ShapeReader(new JsonReferences(schema, others), isNew).read(schema);
-  return new ParsedJson(compact(text), schema, shape);
+  return new ParsedJson(compact(text), schema, shape, new TimedValueCheck(text, dependencies));
 }
 
 class ParsedJson implements ParsedSchema {
@@ -20,11 +21,13 @@ class ParsedJson implements ParsedSchema {
   readonly canonical: string;
   private readonly schema: JsonSchema;
   private readonly shape: Shape;
+  private readonly values: TimedValueCheck;
 
-  constructor(canonical: string, schema: JsonSchema, shape: Shape) {
+  constructor(canonical: string, schema: JsonSchema, shape: Shape, values: TimedValueCheck) {
     this.canonical = canonical;
     this.schema = schema;
     this.shape = shape;
+    this.values = values;
   }
 
   /** Writes the schema with the names of each object sorted. */
@@ -37,7 +40,9 @@ class ParsedJson implements ParsedSchema {
   }
 
   encode(value: unknown): Uint8Array {
-    return Buffer.from(writeJson(value));
+    const text = writeJson(value);
+    this.values.needFit(value, text.length);
+    return Buffer.from(text);
   }
 
   decode(bytes: Uint8Array): unknown {

@@ -1,5 +1,5 @@
 import { type DescMessage, toBinary } from '@bufbuild/protobuf';
-import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import { HttpError } from '../../http/http-error.ts';
 import type { Dependency, Incompatibility, ParsedSchema } from '../schema-format.ts';
@@ -45,10 +45,13 @@ class ParsedProtobuf implements ParsedSchema {
   }
 
   /** The value begins with the message's place in the schema. A zero stands for the first message. */
-  encode(value: unknown): Uint8Array {
-    const type = this.message([0]);
+  encode(value: unknown, messageIndexes: readonly number[] = [0]): Uint8Array {
+    const type = this.message(messageIndexes);
+    const place = new BinaryWriter();
+    const isFirst = messageIndexes.length === 1 && messageIndexes[0] === 0;
+    for (const each of isFirst ? [0] : [messageIndexes.length, ...messageIndexes]) place.sint32(each);
     try {
-      return Buffer.concat([Buffer.of(0), encodeJson(type, value)]);
+      return Buffer.concat([place.finish(), encodeJson(type, value)]);
     } catch (error) {
       throw new HttpError(42203, `Conversion of JSON to Protobuf failed: ${(error as Error).message}`);
     }
@@ -57,14 +60,17 @@ class ParsedProtobuf implements ParsedSchema {
   decode(bytes: Uint8Array): unknown {
     try {
       const reader = new BinaryReader(bytes);
-      const path = Array.from({ length: Math.min(reader.sint32(), mostNestedTypes) }, () => reader.sint32());
-      const type = this.message(path.length === 0 ? [0] : path);
+      const type = this.message(readIndexes(reader));
       return decodeToJson(type, bytes.subarray(reader.pos), this.messages().registry);
     } catch (error) {
       throw error instanceof HttpError
         ? error
         : new HttpError(42203, `no ${this.schemaType}: ${(error as Error).message}`);
     }
+  }
+
+  messageIndexes(bytes: Uint8Array): number[] {
+    return readIndexes(new BinaryReader(bytes));
   }
 
   /** Finds a message by its place, after the places of the messages that contain it. */
@@ -96,4 +102,9 @@ class ParsedProtobuf implements ParsedSchema {
         return this.canonical;
     }
   }
+}
+
+function readIndexes(reader: BinaryReader): number[] {
+  const path = Array.from({ length: Math.min(reader.sint32(), mostNestedTypes) }, () => reader.sint32());
+  return path.length === 0 ? [0] : path;
 }

@@ -53,3 +53,22 @@ test('brackets in texts are no levels', () => {
   assert.throws(() => readJsonText(`["\\\\",${deep(1000)}]`), isRefused);
   assert.throws(() => readJsonText(`"${'['.repeat(2000)}`), /the body is not JSON/);
 });
+
+test('a text with too many values is refused before it is parsed', (t) => {
+  const nested = `${'['.repeat(50)}${']'.repeat(50)},`;
+  const parse = t.mock.method(JSON, 'parse');
+  assert.throws(() => readJsonText(`[${nested.repeat(150_000)}1.0]`), {
+    code: 413,
+    message: /more than 1000000 values/,
+  });
+  assert.equal(parse.mock.callCount(), 0);
+  const counts: number[] = [];
+  readJsonText(JSON.stringify([',[{'.repeat(1000), { a: 1, b: 2 }]), 'it', { counted: (count) => counts.push(count) });
+  assert.deepEqual(counts, [5]);
+});
+
+test('numbers keep their form under any name, and strings that look like numbers stay strings', () => {
+  const text = '{"__proto__":1.0,"a\\"1.0":["1.0",1e400,-9007199254740993,{"b":0.10}]}';
+  assert.equal(writeJson(readJsonText(text)), text);
+  for (const invalid of ['{1.0:2}', '[01.0]', '[1.0.0]']) assert.throws(() => readJsonText(invalid), { code: 400 });
+});

@@ -91,3 +91,12 @@ test('JSON keeps the digits of large numbers', () => {
   const text = '{"a":123456789012345678901}';
   assert.equal(Buffer.from(schema.encode(schema.decode(Buffer.from(text)))).toString(), text);
 });
+
+test('the check of a value against a JSON Schema ends, whatever the schema is', () => {
+  const encode = (schema: object, value: unknown) => parseJsonSchema(JSON.stringify(schema), [], false).encode(value);
+  assert.throws(() => encode({ pattern: '^(a+)+\\1$' }, `${'a'.repeat(60)}b`), {
+    code: 42203,
+    message: /takes more than/,
+  });
+  assert.throws(() => encode({ properties: { a: { minimum: 2 } } }, { a: 1 }), { code: 42203, message: /\/a must/ });
+});

@@ -36,9 +36,8 @@ test('a change of settings keeps the others, and null takes one back', async () 
   assert.deepEqual(await ask('GET', '/config/s'), { compatibilityLevel: 'FORWARD', normalize: true });
 });
 
-test('settings that are misspelt, or that the registry does not carry out, are refused', async () => {
+test('settings that are invalid, or that the registry does not carry out, are refused', async () => {
   const refusals: [object, number][] = [
-    [{ compatability: 'NONE' }, 422],
     [{ normalize: 'yes' }, 400],
     [{ compatibility: 'SOME' }, 42203],
     [{ compatibilityPolicy: 'LOGICAL' }, 42203],

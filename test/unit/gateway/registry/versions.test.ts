@@ -89,11 +89,7 @@ test('normalized schemas are found whatever the order of their references', asyn
   assert.deepEqual(stored, references);
 });
 
-test('requests with unknown fields, and names that no subject can have, are refused', async () => {
-  for (const path of ['/subjects/s/versions', '/subjects/s', '/compatibility/subjects/s/versions']) {
-    const refusal = await ask('POST', path, { schema, schematype: 'JSON' });
-    assert.deepEqual(refusal, { error_code: 422, message: 'Unrecognized field: schematype' });
-  }
+test('requests with invalid fields, and names that no subject can have, are refused', async () => {
   const rule = { name: 'r', type: 'ENCRYPT', mode: 'WRITEREAD' };
   const wrong: [object, number][] = [
     [{ ruleSet: { domainRules: [{ ...rule, mode: 'WRITREAD' }] } }, 400],
@@ -127,4 +123,9 @@ test('a client that names a subject with an id gets the version, too', async () 
   const { subject, version } = (await ask('GET', '/schemas/ids/1?subject=s')) as Record<string, unknown>;
   assert.deepEqual([subject, version], ['s', 1]);
   assert.ok(!('subject' in ((await ask('GET', '/schemas/ids/1')) as object)));
+});
+
+test('unknown fields are ignored, as in earlier releases and in Confluent’s registry', async () => {
+  for (const path of ['/subjects/s/versions', '/subjects/s', '/compatibility/subjects/s/versions'])
+    assert.equal(await codeOf('POST', path, { schema, comment: 'mine' }), undefined, path);
 });

@@ -1,0 +1,63 @@
+import type { Client } from '../../client/client.ts';
+import type { KnownTopic } from '../../client/cluster.ts';
+import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { KafkaError } from '../../client/errors.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+
+export interface RegistryWarning {
+  readonly what: string;
+  readonly advice: string;
+}
+
+const rebuild =
+  'Restore the topic from a backup. To continue with the schemas that are left, copy them to a new compacted topic of this name with one partition; the ids of lost schemas may then be assigned again.';
+
+/**
+ * Why a registry must not use this topic; null if it may. A registry that misses a schema would assign its id to another
+ * one. Throws KafkaError and NoAnswer.
+ */
+export async function schemaTopicProblem(client: Client, topic: KnownTopic): Promise<RegistryWarning | null> {
+  const { name } = topic;
+  const others = topic.partitions.filter(({ partition }) => partition > 0);
+  const [start, ...ends] = await client.admin.offsets([
+    { topic: name, partition: 0, at: 'earliest' },
+    ...others.map(({ partition }) => ({ topic: name, partition, at: 'latest' as const })),
+  ]);
+  // Compaction never advances the log start offset.
+  if (start!.offset > 0)
+    return { what: `The schema topic ${name} has lost its records before offset ${start!.offset}.`, advice: rebuild };
+  const unread = ends.find(({ offset }) => offset > 0);
+  if (unread !== undefined) {
+    return {
+      what: `The schema topic ${name} has records in partition ${unread.partition}, but a registry reads only partition 0.`,
+      advice: 'Copy the original topic again, to a compacted topic with one partition.',
+    };
+  }
+  const expiry = await expiringConfig(client, name);
+  if (expiry === null) return null;
+  return {
+    what: `Records of the schema topic ${name} can expire (${expiry}).`,
+    advice: `Run: kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic ${name} --add-config cleanup.policy=compact`,
+  };
+}
+
+export function truncatedTopic(name: string): RegistryWarning {
+  return { what: `The schema topic ${name} was truncated and has lost its newest records.`, advice: rebuild };
+}
+
+/** The configuration that lets retention delete records; null if there is none, or the client may not see it. */
+async function expiringConfig(client: Client, name: string): Promise<string | null> {
+  try {
+    const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name }]);
+    const values = new Map(configs!.map((each) => [each.name, each.value]));
+    const policy = values.get('cleanup.policy') ?? '';
+    const limit = ['retention.ms', 'retention.bytes'].find((key) => Number(values.get(key)) >= 0);
+    return policy.includes('delete') && limit !== undefined
+      ? `cleanup.policy=${policy}, ${limit}=${values.get(limit)}`
+      : null;
+  } catch (error) {
+    // A registry needs no DescribeConfigs. Without it, expiry shows only in the log start offset.
+    if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return null;
+    throw error;
+  }
+}

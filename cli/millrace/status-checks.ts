@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
+import { listenerWarnings, schemaWarnings } from './gateway-status.ts';
 import { offlineReplicas } from './replica-status.ts';
 import { remoteMetadataReplication } from './tier-status.ts';
 
@@ -16,4 +17,6 @@ export const statusChecks: readonly StatusCheck[] = [
   { subject: 'offline replicas', run: offlineReplicas },
   { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
   { subject: 'unfinished restores', run: unfinishedRestores },
+  { subject: 'the schema topic', run: schemaWarnings },
+  { subject: 'the client authentication of listeners', run: listenerWarnings },
 ];

@@ -1,6 +1,7 @@
 /** The topic of the schemas when answers are lost, readers fail, and the topic is made anew. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/gateway-status.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import type { RecordReader } from '../../client/reader.ts';
@@ -11,7 +12,12 @@ import { Registry } from '../../gateway/registry/registry.ts';
 import { KafkaSchemaLog } from '../../gateway/registry/schema-log.ts';
 import { RegistryState } from '../../gateway/registry/state.ts';
 import type { StoredRecord } from '../../gateway/registry/stored-records.ts';
+import { registryWarnings } from '../../gateway/registry/warnings.ts';
+import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { MemoryLogger } from '../support/worlds/memory-logger.ts';
+
+const compacted = { 'cleanup.policy': 'compact' };
 
 let broker: Broker;
 let client: Client;
@@ -57,7 +63,7 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
       content: { schemaType: 'AVRO', schema: `{"type":"enum","name":"${subject}","symbols":["A"]}`, references: [] },
       normalize: false,
     });
-  return { state, log, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
+  return { state, log, registry, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
 }
 
 test('a schema that is written after a lost answer is there', async () => {
@@ -117,7 +123,7 @@ test('a topic that is made anew begins without schemas', async () => {
   await using one = open('anew');
   await one.register('first');
   await client.admin.deleteTopic('anew');
-  await client.admin.createTopic({ name: 'anew', partitions: 1, replicationFactor: 1 });
+  await client.admin.createTopic({ name: 'anew', partitions: 1, replicationFactor: 1, configs: compacted });
   await eventually(async () => {
     await one.log.ready();
     return one.state.subjects.length === 0;
@@ -135,4 +141,92 @@ test('a caller that may not create the topic is told so', async () => {
   const denied = new Proxy(client, { get: (own, key) => (key === 'admin' ? admin : own[key as 'call']) });
   await using one = open('denied', {}, denied);
   await assert.rejects(one.register('first'), { code: 40301, message: /denied operation Create on the topic denied/ });
+});
+
+const setConfig = (name: string, key: string, value: string) =>
+  client.call(apiKey.IncrementalAlterConfigs, {
+    resources: [{ resourceType: 2, resourceName: name, configs: [{ name: key, configOperation: 0, value }] }],
+  });
+const warningsOf = async (name: string) => (await registryWarnings(client, name)).map(({ what }) => what).join('\n');
+
+test('a topic that can expire is refused until it cannot, also by a registry that already runs', async () => {
+  await client.admin.createTopic({ name: 'expiring', partitions: 1 });
+  await using one = open('expiring');
+  const refusal = { code: 50001, message: /can expire \(cleanup.policy=delete, retention.ms=\d+\)/ };
+  await assert.rejects(one.log.ready(), refusal);
+  assert.match(await warningsOf('expiring'), refusal.message);
+  await setConfig('expiring', 'retention.ms', '-1');
+  assert.equal((await one.register('first')).id, 1);
+  assert.equal(await warningsOf('expiring'), '');
+  await setConfig('expiring', 'retention.bytes', '1000000');
+  await assert.rejects(one.register('second'), { code: 50001, message: /retention.bytes=1000000/ });
+});
+
+test('a topic that has lost records, or has some in other partitions, is refused', async () => {
+  await client.admin.createTopic({ name: 'cut', partitions: 2, configs: { 'retention.ms': '-1' } });
+  await using before = open('cut');
+  await before.register('first');
+  await broker.produce('cut', [{ key: '{}', value: '{}', partition: 1 }]);
+  await assert.rejects(before.register('second'), { code: 50001, message: /records in partition 1/ });
+  await client.admin.deleteRecords([{ topic: 'cut', partition: 0, offset: 2 }]);
+  await setConfig('cut', 'cleanup.policy', 'compact');
+  await using restarted = open('cut');
+  await assert.rejects(restarted.register('second'), { code: 50001, message: /lost its records before offset 2/ });
+  assert.match(await warningsOf('cut'), /lost its records before offset 2/);
+});
+
+test('a topic that becomes shorter than what was read is refused', async () => {
+  await using writer = open('shorter');
+  await writer.register('first');
+  // To a reader beyond the end, the log looks as it does after a truncation.
+  const reader: Client['reader'] = (settings) =>
+    client.reader({ ...settings, partitions: [{ topic: 'shorter', partition: 0, from: 100 }] });
+  await using one = open('shorter', { reader });
+  await assert.rejects(one.log.ready(), { code: errorCode.OFFSET_OUT_OF_RANGE });
+  await assert.rejects(one.register('second'), { code: 50001, message: /was truncated/ });
+});
+
+test('a schema under an old form of key gets a tombstone for that key, too', async () => {
+  await client.admin.createTopic({ name: 'legacy', partitions: 1, configs: compacted });
+  const key = '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}';
+  await broker.produce('legacy', [{ key, value: '{"subject":"old","version":1,"id":1,"schema":"\\"int\\""}' }]);
+  await using one = open('legacy');
+  await one.registry.deleteSubject('old', false);
+  await one.registry.deleteSubject('old', true);
+  const compactedLog = new Map((await broker.read('legacy')).map((record) => [record.key, record.value]));
+  assert.equal(compactedLog.get(key), null);
+  assert.equal((await one.register('new')).id, 2);
+});
+
+test('status and the log at startup name contexts that have lost the settings of the default context', async () => {
+  assert.deepEqual(await schemaWarnings(client), []);
+  await using one = open('_schemas');
+  const content = { schemaType: 'AVRO', schema: '"int"', references: [] } as const;
+  for (const context of ['own', 'team']) await one.registry.register(`:.${context}:s`, { content, normalize: false });
+  await one.registry.setConfig(':.own:', { compatibilityLevel: 'NONE' });
+  await one.registry.setConfig('', { compatibilityLevel: 'NONE' });
+  assert.deepEqual(await schemaWarnings(client), []);
+  await one.registry.setConfig('', { compatibilityLevel: 'FULL' });
+  const weakened = /level FULL applies only to the default schema context.*BACKWARD: \.team\./;
+  assert.match((await schemaWarnings(client))[0]!.what, weakened);
+  const logger = new MemoryLogger();
+  await using _gateway = await startGatewayBeside(broker.address, logger);
+  await eventually(() => logger.lines.some(({ message }) => weakened.test(message)), 'the warning at startup');
+  await one.registry.setConfig(':.__GLOBAL:', { compatibilityLevel: 'FULL' });
+  assert.deepEqual(await schemaWarnings(client), []);
+  await one.registry.setMode('', 'READONLY', false);
+  assert.match((await schemaWarnings(client))[0]!.what, /mode READONLY .*: \.own, \.team\./);
+});
+
+test('status names SASL_SSL listeners to which a plain ssl.client.auth no longer applies', () => {
+  const configs = new Map([
+    ['ssl.client.auth', 'required'],
+    ['listeners', 'nodes://:1,Clients://:2,CHOSEN://:3'],
+    ['listener.security.protocol.map', 'NODES:SSL, clients:SASL_SSL,CHOSEN:SASL_SSL,UNUSED:SASL_SSL'],
+    ['listener.name.chosen.ssl.client.auth', 'none'],
+  ]);
+  const advices = () => clientAuthWarnings(1, configs).map(({ advice }) => advice.split(' ')[1]);
+  assert.deepEqual(advices(), ['listener.name.clients.ssl.client.auth=required']);
+  configs.set('ssl.client.auth', 'none');
+  assert.deepEqual(advices(), []);
 });

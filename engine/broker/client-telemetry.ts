@@ -108,7 +108,11 @@ export class ClientTelemetry {
     return request.metrics.length > this.options.mostBytes ? errorCode.TELEMETRY_TOO_LARGE : errorCode.NONE;
   }
 
-  private take({ id, intervalMs }: Instance, request: PushTelemetryRequest, context: Request): number {
+  private take(
+    { id, intervalMs, metrics: subscribed }: Instance,
+    request: PushTelemetryRequest,
+    context: Request,
+  ): number {
     if (request.metrics.length === 0) return errorCode.NONE;
     const { clock, mostBytes, bytesPerSecond, pushed } = this.options;
     const nowMs = clock.monotonicMs();
@@ -122,7 +126,7 @@ export class ClientTelemetry {
       quotaClient.user.slice(0, longestPushedText),
       quotaClient.clientId.slice(0, longestPushedText),
     ];
-    pushed({ instanceId: id, clientId, user, intervalMs, isLast: request.terminating, metrics });
+    pushed({ instanceId: id, clientId, user, intervalMs, subscribed, isLast: request.terminating, metrics });
     return errorCode.NONE;
   }
 

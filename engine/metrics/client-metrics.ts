@@ -31,6 +31,7 @@ interface Series {
 }
 
 interface KnownClient {
+  readonly user: string;
   readonly series: ReadonlyMap<string, Series>;
   readonly goneAtMs: number;
 }
@@ -47,6 +48,7 @@ export class ClientMetrics {
   private readonly read: (bytes: Uint8Array) => readonly PushedPoint[] | null;
   private readonly clients = new Map<string, KnownClient>();
   private seriesCount = 0;
+  private readonly seriesOfUser = new Map<string, number>();
   private expiredAtMs = Number.NEGATIVE_INFINITY;
 
   /** `read` gives null for bytes that are no metrics. */
@@ -56,8 +58,8 @@ export class ClientMetrics {
   }
 
   take(push: ClientPush, nowMs: number): void {
-    const points = this.read(push.metrics);
-    if (points === null) {
+    const points = this.read(push.metrics)?.filter(({ name }) => isSubscribed(name, push));
+    if (points === undefined) {
       this.pushes.unreadable += 1;
       return;
     }
@@ -66,6 +68,7 @@ export class ClientMetrics {
     const key = `${push.instanceId} ${push.user}`;
     const before = this.clients.get(key)?.series;
     this.forget(key);
+    this.makeRoom(push.user, Math.min(clientMetricLimits.points, points.length));
     const room = Math.min(clientMetricLimits.points, this.mostSeries - this.seriesCount);
     const series = new Map<string, Series>();
     let isPartial = points.length > room;
@@ -79,8 +82,8 @@ export class ClientMetrics {
     this.pushes[isPartial ? 'partial' : 'accepted'] += 1;
     if (series.size === 0) return;
     const keptMs = Math.max(clientMetricLimits.keptMs, push.isLast ? 0 : 3 * push.intervalMs);
-    this.clients.set(key, { series, goneAtMs: nowMs + keptMs });
-    this.seriesCount += series.size;
+    this.clients.set(key, { user: push.user, series, goneAtMs: nowMs + keptMs });
+    this.count(push.user, series.size);
   }
 
   /** If clients give one name to a counter and to a gauge, the first one counts: a page has one type for a name. */
@@ -104,9 +107,31 @@ export class ClientMetrics {
   }
 
   private forget(key: string): void {
-    this.seriesCount -= this.clients.get(key)?.series.size ?? 0;
+    const client = this.clients.get(key);
+    if (client !== undefined) this.count(client.user, -client.series.size);
     this.clients.delete(key);
   }
+
+  private count(user: string, added: number): void {
+    const own = (this.seriesOfUser.get(user) ?? 0) + added;
+    if (own === 0) this.seriesOfUser.delete(user);
+    else this.seriesOfUser.set(user, own);
+    this.seriesCount += added;
+  }
+
+  /** In a full table, the oldest pushes of users above an equal share give way to a user below it. */
+  private makeRoom(user: string, wanted: number): void {
+    const share = this.mostSeries / (this.seriesOfUser.size + (this.seriesOfUser.has(user) ? 0 : 1));
+    const entitled = Math.min(wanted, Math.floor(share) - (this.seriesOfUser.get(user) ?? 0));
+    for (const [key, client] of this.clients) {
+      if (this.mostSeries - this.seriesCount >= entitled) return;
+      if (this.seriesOfUser.get(client.user)! > share) this.forget(key);
+    }
+  }
+}
+
+function isSubscribed(name: string, { subscribed }: ClientPush): boolean {
+  return subscribed.some((prefix) => prefix === '*' || name.startsWith(prefix));
 }
 
 /** The prefix keeps clients from posing as the node, and the broker's labels come before those of the client. */

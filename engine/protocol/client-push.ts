@@ -4,6 +4,8 @@ export interface ClientPush {
   readonly clientId: string;
   readonly user: string;
   readonly intervalMs: number;
+  /** The prefixes of the names that subscriptions ask this client for; `*` stands for all. */
+  readonly subscribed: readonly string[];
   /** The client is closing. */
   readonly isLast: boolean;
   /** OpenTelemetry's MetricsData in Protobuf, inflated. */

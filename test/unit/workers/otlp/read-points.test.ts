@@ -13,6 +13,7 @@ const push = {
   clientId: 'c',
   user: 'u',
   intervalMs: 30_000,
+  subscribed: ['*'],
   isLast: false,
   metrics: new Uint8Array(0),
 };

@@ -21,6 +21,22 @@ export function Changes({ children }: { readonly children: ComponentChildren }) 
   return useContext(CallerContext).mayChange ? children : null;
 }
 
+/** Hides the `Changes` within it if `isReadOnly`. */
+export function ReadOnly({
+  isReadOnly,
+  children,
+}: {
+  readonly isReadOnly: boolean;
+  readonly children: ComponentChildren;
+}) {
+  const caller = useContext(CallerContext);
+  return (
+    <CallerContext.Provider value={isReadOnly ? { ...caller, mayChange: false } : caller}>
+      {children}
+    </CallerContext.Provider>
+  );
+}
+
 /** Who is logged in. */
 export function User() {
   const { name, mayChange, logsOut } = useContext(CallerContext);

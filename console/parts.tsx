@@ -19,6 +19,21 @@ export function Done({ text }: { readonly text: string }) {
   );
 }
 
+const maxNamed = 10;
+
+/** Says what a page lacks, so that nobody takes it for complete. */
+export function LeftOut({
+  reason,
+  names = [],
+}: {
+  readonly reason: string;
+  readonly names: readonly string[] | undefined;
+}) {
+  if (names.length === 0) return null;
+  const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
+  return <p class="soft">{`${reason}: ${names.slice(0, maxNamed).join(', ')}${more}.`}</p>;
+}
+
 /** Becomes visible only if the answer takes a while. */
 export function Loading() {
   return (

@@ -11,6 +11,17 @@ export function bytes(count: number): string {
 
 export const count = (value: number): string => value.toLocaleString('en');
 
+/** A missing number is never shown as 0. */
+export const countOrUnknown = (value: number | null): string => (value === null ? '?' : count(value));
+
+/** Disk space, and the records that are only in tiered storage. */
+export function size(diskBytes: number | null, tieredRecords = 0): string {
+  const onDisk = diskBytes === null ? '?' : bytes(diskBytes);
+  if (tieredRecords === 0) return onDisk;
+  const inTier = `${countOf(tieredRecords, 'record')} in tiered storage`;
+  return diskBytes === 0 ? inTier : `${onDisk} and ${inTier}`;
+}
+
 /** `1 record`, `3 records` */
 export const countOf = (value: number, thing: string): string => `${count(value)} ${thing}${value === 1 ? '' : 's'}`;
 

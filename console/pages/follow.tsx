@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask } from '../api.ts';
 import { useAction } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { Card, Loading, NameLink, Problem, Time } from '../parts.tsx';
+import { Card, LeftOut, Loading, NameLink, Problem, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
 import { type Message, textOf } from './messages/message.ts';
@@ -18,6 +18,8 @@ interface Found {
   readonly scanned: number;
   readonly isWhole: boolean;
   readonly next: readonly object[];
+  readonly deniedTopics: readonly string[];
+  readonly unavailablePartitions: readonly string[];
 }
 
 const hourMs = 3_600_000;
@@ -42,7 +44,17 @@ export function FollowPage({ text }: { readonly text: string }) {
       });
       const before = next === undefined ? undefined : found;
       const records = [...(before?.records ?? []), ...answer.records].toSorted((a, b) => a.timestamp - b.timestamp);
-      setFound({ ...answer, records, scanned: answer.scanned + (before?.scanned ?? 0) });
+      const leftOut = (field: 'deniedTopics' | 'unavailablePartitions') => [
+        ...(before?.[field] ?? []),
+        ...answer[field],
+      ];
+      setFound({
+        ...answer,
+        records,
+        scanned: answer.scanned + (before?.scanned ?? 0),
+        deniedTopics: leftOut('deniedTopics'),
+        unavailablePartitions: leftOut('unavailablePartitions'),
+      });
     });
   useEffect(() => {
     if (text !== '') search();
@@ -79,7 +91,9 @@ export function FollowPage({ text }: { readonly text: string }) {
       {isBusy && found === undefined && <Loading />}
       {found !== undefined && (
         <Card>
-          <Way records={found.records} />
+          <Way records={found.records} empty={emptyText(found)} />
+          <LeftOut reason="Not searched, because you may not read them" names={found.deniedTopics} />
+          <LeftOut reason="Not searched, because their leaders do not respond" names={found.unavailablePartitions} />
           <p class="soft">{count(found.scanned)} records were looked at.</p>
           {!found.isWhole && (
             <button type="button" disabled={isBusy} onClick={() => search(found.next)}>
@@ -94,7 +108,13 @@ export function FollowPage({ text }: { readonly text: string }) {
 
 const mostShown = 300;
 
-function Way({ records }: { readonly records: readonly Followed[] }) {
+function emptyText({ isWhole, deniedTopics, unavailablePartitions }: Found): string {
+  if (!isWhole) return 'Nothing found so far. The search is not finished.';
+  const isComplete = deniedTopics.length + unavailablePartitions.length === 0;
+  return isComplete ? 'No record has this key or id.' : 'Nothing found in the partitions that were searched.';
+}
+
+function Way({ records, empty }: { readonly records: readonly Followed[]; readonly empty: string }) {
   return (
     <Table
       heads={['Time', 'Topic', 'Found in', 'Value', 'Read by']}
@@ -114,7 +134,7 @@ function Way({ records }: { readonly records: readonly Followed[] }) {
           readers.map((each) => <ReadBy key={each.group} {...each} />)
         ),
       ])}
-      empty="No record has this key or id."
+      empty={empty}
     />
   );
 }

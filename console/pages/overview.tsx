@@ -18,6 +18,7 @@ interface Overview {
     readonly replicas: number;
   }[];
   readonly quorum: readonly { readonly id: number; readonly role: string; readonly lag: number }[];
+  readonly isQuorumDenied?: true;
   readonly topics: number;
   readonly partitions: number;
   readonly outOfSync: number;
@@ -86,7 +87,7 @@ function Health({ overview }: { readonly overview: Overview }) {
         <Table
           heads={['Node', 'Role', '#Records behind']}
           rows={quorum.map(({ id, role, lag }) => [id, role, count(lag)])}
-          empty=""
+          empty={overview.isQuorumDenied ? 'The quorum, the traffic and sizes need Describe on the cluster.' : ''}
         />
       </Card>
       <p class="soft">

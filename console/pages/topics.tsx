@@ -5,7 +5,7 @@ import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
 import { Card, NameLink, Problem } from '../parts.tsx';
 import { type Column, List } from '../table.tsx';
-import { bytes, count } from '../texts.ts';
+import { count, size } from '../texts.ts';
 
 interface Topic {
   readonly name: string;
@@ -18,7 +18,8 @@ interface Topic {
 
 interface Contents {
   readonly records: number | null;
-  readonly bytes: number;
+  readonly bytes: number | null;
+  readonly tieredRecords?: number;
 }
 
 export function TopicsPage() {
@@ -62,6 +63,10 @@ function columnsWith(contents: ReadonlyMap<string, Contents> | undefined): Colum
   const bytesOf = ({ name }: Topic): number => contents?.get(name)?.bytes ?? -1;
   const known = (value: number, show: (value: number) => string) =>
     value < 0 ? <span class="soft">{contents === undefined ? '…' : '?'}</span> : show(value);
+  const sizeOf = ({ name }: Topic) => {
+    const own = contents?.get(name);
+    return own === undefined ? known(-1, count) : size(own.bytes, own.tieredRecords);
+  };
   return [
     {
       head: 'Topic',
@@ -69,7 +74,7 @@ function columnsWith(contents: ReadonlyMap<string, Contents> | undefined): Colum
       by: ({ name }) => name,
     },
     { head: 'Records', cell: (topic) => known(recordsOf(topic), count), by: recordsOf },
-    { head: 'Size', cell: (topic) => known(bytesOf(topic), bytes), by: bytesOf },
+    { head: 'Size', cell: sizeOf, by: bytesOf },
     { head: 'Partitions', cell: ({ partitions }) => count(partitions), by: ({ partitions }) => partitions },
     { head: 'Replicas', cell: ({ replicas }) => replicas, by: ({ replicas }) => replicas },
     {

@@ -2,8 +2,11 @@ import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { describeMembers } from '../../client/quorum.ts';
 import { listReassignments } from '../../client/reassignments.ts';
+import { countUnderReplicated } from '../../client/under-replicated.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { HttpError } from '../http/http-error.ts';
 import type { Route } from '../http/route.ts';
+import { mayDescribeCluster } from '../shared/permitted.ts';
 import type { ConsoleServices } from './services.ts';
 import { replicaSizes } from './sizes.ts';
 
@@ -20,7 +23,10 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
       method: 'GET',
       path: '/console/api/traffic',
       summary: 'Throughput and latency of this node in the last hour',
-      handle: () => traffic,
+      handle: async () => {
+        if (await mayDescribeCluster(await client())) return traffic;
+        throw new HttpError(40301, 'User is denied operation Describe on the cluster');
+      },
     },
     {
       method: 'GET',
@@ -34,8 +40,9 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
 async function overview(client: Client): Promise<object> {
   const cluster = await client.call(apiKey.DescribeCluster, {});
   refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  const isQuorumDenied = !(await mayDescribeCluster(client));
   const [quorum, topics] = await Promise.all([
-    describeMembers((key, request) => client.call(key, request)),
+    isQuorumDenied ? [] : describeMembers((key, request) => client.call(key, request)),
     client.admin.allTopics(),
   ]);
   const partitions = topics.flatMap((topic) => topic.partitions);
@@ -51,9 +58,10 @@ async function overview(client: Client): Promise<object> {
       replicas: partitions.filter(({ replicas }) => replicas.some((each) => each === brokerId)).length,
     })),
     quorum: quorum.map(({ id, role, lag }) => ({ id, role, lag })),
+    ...(isQuorumDenied && { isQuorumDenied }),
     topics: topics.length,
     partitions: partitions.length,
-    outOfSync: partitions.filter(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length).length,
+    outOfSync: [...(await countUnderReplicated(client, topics)).values()].reduce((sum, count) => sum + count, 0),
     leaderless: partitions.filter(({ leader }) => leader < 0).length,
   };
 }

@@ -1,10 +1,12 @@
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
+import type { ReadRecord } from '../../client/read-records.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';
 import { type Filter, parseFilter } from '../shared/filter.ts';
-import { describedRecord } from '../shared/readable.ts';
+import { describedRecord, originalParts } from '../shared/readable.ts';
+import { type Match, searchBackward } from './earlier-records.ts';
 import { timeIn } from './place-text.ts';
 import { type Stretch, scan } from './scan.ts';
 import type { ConsoleServices } from './services.ts';
@@ -20,8 +22,17 @@ export function messageRoutes(services: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/topics/:topic/messages',
-      summary: 'Records from an offset, a time, the beginning, or the last ones; `readable` shows decimals and times',
-      query: { from: 'string', partition: 'integer', limit: 'integer', filter: 'string', readable: 'boolean' },
+      summary:
+        'Records from an offset, a time, the beginning, or the last ones; `readable` shows decimals and times, `original` adds the bytes, and `before` continues a search for the last ones',
+      query: {
+        from: 'string',
+        partition: 'integer',
+        limit: 'integer',
+        filter: 'string',
+        readable: 'boolean',
+        original: 'boolean',
+        before: 'string',
+      },
       handle: (call) => read(services, call),
     },
   ];
@@ -36,40 +47,59 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   const { partitions } = await client.admin.topic(topic);
   const places = chosenPartitions(partitions, call.count('partition')).map(({ partition }) => ({ topic, partition }));
   const last = filterText === '' ? limit : mostRecords;
-  const found: object[] = [];
-  let bytes = 0;
-  const stretches = await stretchesFrom(client, places, call.text('from') ?? 'last', last);
-  const scanned = await scan(client, stretches, async (record) => {
+  const match = async (record: ReadRecord): Promise<Match | null> => {
     const described = await describedRecord(payloads, record, call.flag('readable'));
-    if (filter(described)) {
-      found.push(described);
-      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-    }
+    if (!filter(described)) return null;
+    const original = call.flag('original') && { original: await originalParts(payloads, record, described) };
+    return { record: { ...described, ...original }, bytes: (record.key?.length ?? 0) + (record.value?.length ?? 0) };
+  };
+  const from = call.text('from') ?? 'last';
+  const before = call.text('before');
+  const ranges = await wholePartitions(client, places);
+  // With `before`, only earlier records are left to search.
+  const stretches = await stretchesFrom(client, ranges, before ?? from, last);
+  const found: Match[] = [];
+  let bytes = 0;
+  const { count, isWhole, next } = await scan(client, before === undefined ? stretches : [], async (record) => {
+    const matched = await match(record);
+    if (matched !== null) found.push(matched);
+    bytes += matched?.bytes ?? 0;
     return found.length < limit && bytes < mostBytes;
   });
-  const next = Object.fromEntries(scanned.next.map(({ partition, offset }) => [partition, offset]));
-  return { records: found, scanned: scanned.count, isWhole: scanned.isWhole, next };
+  const hasRoom = from === 'last' && isWhole && found.length < limit && bytes < mostBytes;
+  const earlierRanges = hasRoom ? ranges.map((range, index) => ({ ...range, end: stretches[index]!.from })) : [];
+  const search = { match, maxRecords: limit - found.length, maxBytes: mostBytes - bytes };
+  const earlier = await searchBackward(client, earlierRanges, search);
+  return {
+    records: [...earlier.matches, ...found].map(({ record }) => record),
+    scanned: count + earlier.scannedCount,
+    isWhole,
+    next: Object.fromEntries(next.map(({ partition, offset }) => [partition, offset])),
+    ...(earlier.unsearched.length > 0 && {
+      before: earlier.unsearched.map(({ partition, end }) => `${partition}:${end}`).join(','),
+    }),
+  };
+}
+
+async function wholePartitions({ admin }: Client, places: readonly TopicPartition[]): Promise<Stretch[]> {
+  const [starts, ends] = await Promise.all(
+    (['earliest', 'latest'] as const).map((at) => admin.offsets(places.map((place) => ({ ...place, at })))),
+  );
+  return places.map((place, index) => ({ ...place, from: starts![index]!.offset, end: ends![index]!.offset }));
 }
 
 /**
  * The partitions from there to their ends. `from` is `last`, `earliest`, an offset, a time, or `P:OFFSET,…` from the
- * field `next` of an answer. Throws HttpError.
+ * field `next` or `before` of an answer. Throws HttpError.
  */
 async function stretchesFrom(
-  client: Client,
-  places: readonly TopicPartition[],
+  { admin }: Client,
+  ranges: readonly Stretch[],
   from: string,
   last: number,
 ): Promise<Stretch[]> {
-  const { admin } = client;
-  const [starts, ends] = await Promise.all(
-    (['earliest', 'latest'] as const).map((at) => admin.offsets(places.map((place) => ({ ...place, at })))),
-  );
   const stretches = (offsetIn: (place: TopicPartition, end: number, index: number) => number): Stretch[] =>
-    places.map((place, index) => {
-      const end = ends![index]!.offset;
-      return { ...place, from: Math.max(starts![index]!.offset, offsetIn(place, end, index)), end };
-    });
+    ranges.map((range, index) => ({ ...range, from: Math.max(range.from, offsetIn(range, range.end, index)) }));
   if (/^\d+:\d+(,\d+:\d+)*$/.test(from)) {
     const each = new Map(from.split(',').map((part) => part.split(':').map(Number) as [number, number]));
     return stretches(({ partition }) => each.get(partition) ?? 0);
@@ -77,11 +107,11 @@ async function stretchesFrom(
   if (from === 'earliest') return stretches(() => 0);
   if (/^\d{1,15}$/.test(from)) return stretches(() => Number(from));
   if (from === 'last') {
-    const share = Math.ceil(last / places.length);
+    const share = Math.ceil(last / ranges.length);
     return stretches((_, end) => end - share);
   }
   const timestampMs = timeIn(from);
   if (timestampMs === undefined) throw new HttpError(400, `from is not an offset, a time, earliest or last: ${from}`);
-  const found = await admin.offsets(places.map((place) => ({ ...place, at: { timestampMs } })));
+  const found = await admin.offsets(ranges.map((range) => ({ ...range, at: { timestampMs } })));
   return stretches((_, end, index) => (found[index]!.offset < 0 ? end : found[index]!.offset));
 }

@@ -18,7 +18,8 @@ export type Ranges = ReadonlyMap<string, Range>;
  * again.
  */
 export async function rangesOf(client: Client, places: readonly TopicPartition[]): Promise<Ranges> {
-  const open = await withLeaders(client, places);
+  // Brokers refuse a partition that a request names twice.
+  const open = await withLeaders(client, [...new Map(places.map((each) => [partitionName(each), each])).values()]);
   const at = (place: Place) => client.admin.tryOffsets(open.map((each) => ({ ...each, at: place })));
   const [starts, ends] = await Promise.all([at('earliest'), at('latest')]);
   const ranges = new Map<string, Range>();

@@ -19,7 +19,7 @@ export interface Scanned {
 }
 
 /** A search for rare records could take very long. After this time the caller continues from `next`. */
-const longestMs = 3000;
+export const maxScanMs = 3000;
 
 /** Reads records until the stretches end, `take` returns false, or the time is over. */
 export async function scan(
@@ -32,16 +32,17 @@ export async function scan(
   const ends = new Map(stretches.map((each) => [partitionName(each), each.end]));
   const advance = (place: TopicPartition, offset: number): void => {
     const name = partitionName(place);
-    next.set(name, Math.max(next.get(name)!, offset));
+    next.set(name, Math.max(next.get(name)!, Math.min(offset, ends.get(name)!)));
     if (next.get(name)! >= ends.get(name)!) left.delete(name);
   };
   await using reader = client.reader({ partitions: stretches.filter((each) => left.has(partitionName(each))) });
-  const endMs = performance.now() + longestMs;
+  const endMs = performance.now() + maxScanMs;
   let count = 0;
   let isFull = false;
   while (!isFull && left.size > 0 && performance.now() < endMs) {
     for (const record of await reader.read({ maxWaitMs: 500 })) {
       advance(record, record.offset + 1);
+      if (record.offset >= ends.get(partitionName(record))!) continue;
       count++;
       isFull = !(await take(record));
       if (isFull) break;

@@ -7,6 +7,7 @@ export interface ConsoleServices {
   readonly client: () => Promise<Client>;
   readonly payloads: Payloads;
   readonly version: string;
+  readonly schemasTopic: string;
   /** Empty if the gateway is not part of a broker. */
   readonly traffic: readonly TrafficSample[];
   readonly history: TopicHistory;

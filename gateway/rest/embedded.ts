@@ -41,9 +41,14 @@ export async function newestSchema(payloads: Payloads, subject: string): Promise
 }
 
 /** Throws HttpError if the value does not fit the schema. */
-export async function encoded(payloads: Payloads, schema: SchemaVersion, value: unknown): Promise<Uint8Array> {
+export async function encoded(
+  payloads: Payloads,
+  schema: SchemaVersion,
+  value: unknown,
+  messageIndexes?: readonly number[],
+): Promise<Uint8Array> {
   try {
-    return await payloads.encode(schema, value);
+    return await payloads.encode(schema, value, messageIndexes);
   } catch (error) {
     const isMisfit = error instanceof HttpError && error.code === registryMisfit;
     throw isMisfit ? new HttpError(codes.invalidValue, error.message) : error;

@@ -27,6 +27,8 @@ export interface DecodedValue {
   readonly schemaType: SchemaType;
   readonly schemaId: number;
   readonly value: unknown;
+  /** Which message of a Protobuf schema it is. */
+  readonly messageIndexes: readonly number[] | undefined;
   /** With decimals and times as people write them. */
   readonly readable: () => unknown;
 }
@@ -68,12 +70,12 @@ export class Payloads {
   }
 
   /** Throws HttpError if the value does not fit the schema, or must be encrypted. */
-  async encode(stored: SchemaVersion, value: unknown): Promise<Uint8Array> {
+  async encode(stored: SchemaVersion, value: unknown, messageIndexes?: readonly number[]): Promise<Uint8Array> {
     refuseToEncrypt(stored);
     const header = Buffer.alloc(headerBytes, mark);
     header.writeUInt32BE(stored.id, 1);
     const known = stored.schemaType === 'JSON' ? value : withPlainNumbers(value);
-    return Buffer.concat([header, (await this.#parsed(stored)).encode(known)]);
+    return Buffer.concat([header, (await this.#parsed(stored)).encode(known, messageIndexes)]);
   }
 
   /** Null if the record's part is null, or has no known schema. Throws HttpError if it does not fit its schema. */
@@ -91,7 +93,13 @@ export class Payloads {
     const parsed = await this.#parsed(stored);
     const value = parsed.decode(content);
     const readable = (): unknown => parsed.readable?.(value) ?? value;
-    return { schemaType: stored.schemaType, schemaId: stored.id, value, readable };
+    return {
+      schemaType: stored.schemaType,
+      schemaId: stored.id,
+      value,
+      readable,
+      messageIndexes: parsed.messageIndexes?.(content),
+    };
   }
 
   async #named(reference: SchemaReference, source: Uint8Array): Promise<SchemaVersion | null> {

@@ -93,3 +93,24 @@ export async function describedRecord(
     ...(value!.schemaId !== undefined && { valueSchemaId: value!.schemaId }),
   };
 }
+
+/** What it takes to write a key or value again. */
+export interface OriginalPart {
+  /** In base64. */
+  readonly bytes: string | null;
+  readonly messageIndexes?: readonly number[] | undefined;
+}
+
+/** `described` tells which parts could be decoded. */
+export async function originalParts(
+  payloads: Payloads,
+  record: ReadRecord,
+  described: DescribedRecord,
+): Promise<Record<RecordPart, OriginalPart>> {
+  const original = async (part: RecordPart): Promise<OriginalPart> => {
+    const bytes = record[part];
+    const decoded = described[`${part}Type`] === 'protobuf' ? await payloads.decode(record, part) : null;
+    return { bytes: bytes && Buffer.from(bytes).toString('base64'), messageIndexes: decoded?.messageIndexes };
+  };
+  return { key: await original('key'), value: await original('value') };
+}

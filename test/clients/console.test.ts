@@ -62,6 +62,8 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await seeHistory(page, broker);
     await deleteRecords(page, broker);
     await registerSchemas(page);
+    await writeAgain(page, broker);
+    await failToLoadLevel(page);
     await changeUsers(page);
     await changePermissions(page);
     await changeQuotas(page);
@@ -160,6 +162,36 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
   assert.deepEqual([first!.value, first!.key], [order, 'EU-17']);
   assert.deepEqual([again!.value, again!.key, again!.headers], [first!.value, first!.key, first!.headers]);
   await showFromTime(page);
+}
+
+/** A part that is not edited keeps its bytes, and an internal topic offers no changes. */
+async function writeAgain(page: Page, broker: Broker): Promise<void> {
+  const key = '{"id": 2970,\r\n "a": 1}';
+  await broker.produce('orders', [{ key, value: 'before', partition: 1 }]);
+  await page.goto('/#/topics/orders');
+  await page.locator('summary', { hasText: 'before' }).click();
+  await page.getByRole('button', { name: 'Write it again' }).click();
+  const form = page.locator('form').last();
+  await eventually(async () => (await form.locator('textarea').inputValue()) === 'before', 'the form has the record');
+  await form.locator('textarea').fill('after');
+  await form.getByRole('button', { name: 'Write' }).click();
+  await page.getByText('Written to partition').waitFor();
+  assert.equal((await broker.read('orders')).find(({ value }) => value === 'after')?.key, key);
+
+  await page.goto('/#/topics/_schemas/settings');
+  await page.getByText('The cluster keeps its own state in this internal topic').waitFor();
+  assert.equal(await page.getByRole('button', { name: 'Delete this topic' }).count(), 0);
+}
+
+/** The page shows no compatibility level while it has none. */
+async function failToLoadLevel(page: Page): Promise<void> {
+  await page.request.post('/subjects/levels/versions', { data: { schema: '"int"' } });
+  await page.route('**/config/**', (route) => route.fulfill({ status: 403, json: { message: 'No level today.' } }), {
+    times: 1,
+  });
+  await page.goto('/#/schemas/levels');
+  await page.getByText('No level today.').waitFor();
+  assert.equal(await page.getByLabel('Compatibility of new versions').inputValue(), '');
 }
 
 /** The page's times are in the browser's zone, both those that it shows and those that are typed. */

@@ -5,7 +5,7 @@ import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { Card, Facts, Loading, NameLink, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { count, countOf } from '../../texts.ts';
+import { count, countOf, countOrUnknown } from '../../texts.ts';
 import { MoveOffsets } from './move-offsets.tsx';
 import { type Queue, Queues } from './queues.tsx';
 
@@ -31,7 +31,7 @@ interface GroupDetails {
     /** In streams groups. */
     readonly tasks?: Readonly<Record<'active' | 'standby' | 'warmUp', readonly string[]>>;
   }[];
-  readonly behind: number;
+  readonly behind: number | null;
   readonly lags: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -92,7 +92,11 @@ function Offsets({ group: { state, members, behind, lags } }: { readonly group: 
   return (
     <>
       <Facts
-        facts={{ 'Records behind': <span id="lag">{count(behind)}</span>, Members: members.length, State: state }}
+        facts={{
+          'Records behind': <span id="lag">{countOrUnknown(behind)}</span>,
+          Members: members.length,
+          State: state,
+        }}
       />
       <Card title="Offsets">
         <Table

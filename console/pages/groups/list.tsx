@@ -2,7 +2,7 @@ import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
-import { count } from '../../texts.ts';
+import { count, countOrUnknown } from '../../texts.ts';
 
 interface Group {
   readonly name: string;
@@ -11,7 +11,7 @@ interface Group {
   /** Null if the coordinator does not tell. */
   readonly members: number | null;
   readonly topics: number;
-  readonly behind: number;
+  readonly behind: number | null;
 }
 
 const columns: readonly Column<Group>[] = [
@@ -20,7 +20,7 @@ const columns: readonly Column<Group>[] = [
     cell: ({ name }) => <NameLink page="groups" name={name} />,
     by: ({ name }) => name,
   },
-  { head: 'Behind', cell: ({ behind }) => count(behind), by: ({ behind }) => behind },
+  { head: 'Behind', cell: ({ behind }) => countOrUnknown(behind), by: ({ behind }) => behind ?? -1 },
   { head: 'Members', cell: ({ members }) => members ?? '?', by: ({ members }) => members ?? -1 },
   { head: 'Topics', cell: ({ topics }) => count(topics), by: ({ topics }) => topics },
   { head: 'State', cell: ({ state }) => state, by: ({ state }) => state },

@@ -14,6 +14,15 @@ export interface Message {
   readonly value: unknown;
   readonly valueType: string;
   readonly valueSchemaId?: number;
+  /** Only in a record that was read to be written again. */
+  readonly original?: Readonly<Record<'key' | 'value', OriginalPart>>;
+}
+
+interface OriginalPart {
+  /** In base64. */
+  readonly bytes: string | null;
+  /** Which message of a Protobuf schema it is. */
+  readonly messageIndexes?: readonly number[];
 }
 
 export interface Header {

@@ -12,7 +12,7 @@ import { Shown } from './shown.tsx';
 import { NewMessage } from './write.tsx';
 
 export function Messages({ topic }: { readonly topic: string }) {
-  const { shown, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } = useRecords(topic);
+  const { shown, empty, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } = useRecords(topic);
   const [refusal, run] = useAction();
   /** A record that is written again. */
   const [draft, setDraft] = useState<Message>();
@@ -23,7 +23,7 @@ export function Messages({ topic }: { readonly topic: string }) {
       <Problem text={problem || refusal} />
       <Card>
         {shown === undefined && problem === '' && <Loading />}
-        {shown !== undefined && <Shown messages={shown} isLive={isLive} writeAgain={writeAgain} />}
+        {shown !== undefined && <Shown messages={shown} empty={empty} writeAgain={writeAgain} />}
         {unfinished !== undefined && (
           <p>
             <button type="button" disabled={isBusy} onClick={goOn}>

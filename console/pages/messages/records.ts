@@ -10,6 +10,8 @@ interface Found {
   readonly scanned: number;
   readonly isWhole: boolean;
   readonly next: Readonly<Record<string, number>>;
+  /** Where a search for the last records continues; absent if it has ended. */
+  readonly before?: string;
 }
 
 /** What the user looks for. */
@@ -23,6 +25,8 @@ export interface Wanted {
 export interface Records {
   /** Undefined while nothing was read yet. */
   readonly shown: readonly Message[] | undefined;
+  /** What to say if `shown` has no record. */
+  readonly empty: string;
   readonly problem: string;
   readonly isBusy: boolean;
   readonly isLive: boolean;
@@ -53,9 +57,9 @@ export function useRecords(topic: string): Records {
     const { partition, filter } = wanted.current;
     return new URLSearchParams({ from, filter, readable: 'true', ...(partition !== '' && { partition }) });
   };
-  const read = (from: string, isMore: boolean) =>
+  const read = (from: string, isMore: boolean, more = '') =>
     run(async () => {
-      const answer = await ask<Found>(`${address}?${query(from)}`);
+      const answer = await ask<Found>(`${address}?${query(from)}${more}`);
       const records = from === 'last' ? answer.records.toSorted(newest) : answer.records;
       setFound(answer);
       setShown((before = []) => (isMore ? [...before, ...records] : records));
@@ -80,16 +84,27 @@ export function useRecords(topic: string): Records {
   };
   useEffect(() => stop, []);
   const goOn = (): void => {
+    if (found!.before !== undefined) {
+      read('last', true, `&before=${found!.before}`);
+      return;
+    }
     const places = Object.entries(found!.next).map(([partition, offset]) => `${partition}:${offset}`);
     read(places.join(','), true);
   };
   const exactly = async ({ partition, offset }: Message): Promise<Message> => {
-    const place = new URLSearchParams({ partition: `${partition}`, from: `${offset}`, limit: '1' });
+    const place = new URLSearchParams({ partition: `${partition}`, from: `${offset}`, limit: '1', original: 'true' });
     const [record] = (await ask<Found>(`${address}?${place}`)).records;
     if (record?.offset !== offset) throw new Error('The record is gone.');
     return record;
   };
   const showLast = (): void => start({ ...wanted.current, from: 'last' });
-  const unfinished = found === undefined || found.isWhole ? undefined : found.scanned;
-  return { shown, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly };
+  const unfinished = found === undefined || (found.isWhole && found.before === undefined) ? undefined : found.scanned;
+  const empty = emptyText(isLive, unfinished !== undefined, wanted.current.filter !== '');
+  return { shown, empty, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly };
+}
+
+function emptyText(isLive: boolean, isUnfinished: boolean, hasFilter: boolean): string {
+  if (isLive) return 'Waiting for records…';
+  if (isUnfinished) return 'Nothing found so far. The search is not finished.';
+  return hasFilter ? 'No record matches the filter.' : 'No records here.';
 }

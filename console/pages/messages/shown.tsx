@@ -6,12 +6,12 @@ import { headerText, type Message, textOf } from './message.ts';
 
 interface ShownProps {
   readonly messages: readonly Message[];
-  readonly isLive: boolean;
+  readonly empty: string;
   readonly writeAgain: (message: Message) => unknown;
 }
 
-export function Shown({ messages, isLive, writeAgain }: ShownProps) {
-  if (messages.length === 0) return <p class="soft">{isLive ? 'Waiting for records…' : 'No records here.'}</p>;
+export function Shown({ messages, empty, writeAgain }: ShownProps) {
+  if (messages.length === 0) return <p class="soft">{empty}</p>;
   return (
     <div class="scroll">
       <table class="stacks">

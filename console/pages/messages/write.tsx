@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { path } from '../../addresses.ts';
 import { ask, restRoot } from '../../api.ts';
 import { useAction } from '../../data.ts';
@@ -20,6 +20,9 @@ const formats = {
 } as const;
 type Format = keyof typeof formats;
 
+const parts = ['key', 'value'] as const;
+type Part = (typeof parts)[number];
+
 interface Written {
   /** 200 if the record was written. */
   readonly error_code: number;
@@ -40,17 +43,26 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
   const [done, setDone] = useState('');
   const [headers, setHeaders] = useState<readonly Header[]>(draft?.headers ?? []);
   const place = useRef<HTMLFormElement>(null);
-  useEffect(() => {
-    if (draft !== undefined) place.current!.scrollIntoView({ block: 'center' });
+  /** Browsers change line ends in fields, so edits are found by comparing with what the fields first held. */
+  const unedited = useRef<Partial<Record<Part, string>>>({});
+  useLayoutEffect(() => {
+    if (draft === undefined) return;
+    unedited.current = { key: contentOf(place.current!, 'key'), value: contentOf(place.current!, 'value') };
+    place.current!.scrollIntoView({ block: 'center' });
   }, []);
   const submit = onSubmit((form) =>
     run(async () => {
       setDone('');
       const partition = fieldOf(form, 'partition');
+      const edited = parts.filter((part) => contentOf(form, part) !== unedited.current[part]);
+      const dataOf = (part: Part): object =>
+        edited.includes(part) ? partOf(form, part, draft) : originalOf(draft!, part);
+      // An edited part names its schema itself, and readers would believe the old header.
+      const outdated = edited.map((part) => `__${part}_schema_id`);
       const answer = await ask<Written>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
-        ...partOf(form, 'key', draft?.keySchemaId),
-        ...partOf(form, 'value', draft?.valueSchemaId),
-        headers,
+        ...dataOf('key'),
+        ...dataOf('value'),
+        headers: headers.filter((each) => !(outdated.includes(each.name) && draft?.headers.includes(each))),
         ...(partition !== '' && { partition_id: Number(partition) }),
       });
       if (answer.error_code !== 200) throw new Refusal(answer.error_code, answer.message ?? '');
@@ -166,15 +178,27 @@ function HeaderFields({ headers, setHeaders }: HeaderFieldsProps) {
   );
 }
 
+function contentOf(form: HTMLFormElement, part: Part): string {
+  return `${fieldOf(form, `${part} format`)} ${textIn(form, part)}`;
+}
+
+/** Encoding it again could give other bytes, and so another key in a compacted topic. */
+function originalOf({ original }: Message, part: Part): object {
+  const { bytes } = original![part];
+  return bytes === null ? {} : { [part]: { type: 'BINARY', data: bytes } };
+}
+
 /** The key or value for the REST proxy. Without one the record has none, and a value that is missing is a tombstone. */
-function partOf(form: HTMLFormElement, name: 'key' | 'value', schemaId: number | undefined): object {
+function partOf(form: HTMLFormElement, name: Part, draft: Message | undefined): object {
+  const schemaId = draft?.[`${name}SchemaId`];
   const format = fieldOf(form, `${name} format`) as Format;
   const text = textIn(form, name);
   if (format === 'NONE' || (name === 'key' && text === '')) return {};
   if (format === 'STRING') return { [name]: { type: format, data: text } };
   if (format === 'BINARY') return { [name]: { type: format, data: base64OfHex(text) } };
   const isWithSchema = format !== 'JSON' && schemaId !== undefined;
-  return { [name]: { type: format, ...(isWithSchema && { schema_id: schemaId }), data: readJson(text) } };
+  const schema = { schema_id: schemaId, message_indexes: draft?.original?.[name].messageIndexes };
+  return { [name]: { type: format, ...(isWithSchema && schema), data: readJson(text) } };
 }
 
 function base64OfHex(text: string): string {

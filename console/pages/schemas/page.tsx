@@ -113,15 +113,20 @@ const levels = ['NONE', 'BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_T
 function Compatibility({ subject }: { readonly subject: string }) {
   const address = path`/config/${pathName(subject)}`;
   const load = () => ask<{ compatibilityLevel: string }>(`${address}?defaultToGlobal=true`);
-  const { value, reload } = useData(load, [subject]);
-  const [problem, run] = useAction();
+  const { value, problem, reload } = useData(load, [subject]);
+  const [refusal, run] = useAction();
   const change = (level: string) => run(() => ask(address, 'PUT', { compatibility: level }).then(reload));
   return (
     <Card>
-      <Problem text={problem} />
+      <Problem text={refusal || problem} />
       <label>
         Compatibility of new versions
-        <select value={value?.compatibilityLevel} onChange={({ currentTarget }) => change(currentTarget.value)}>
+        <select
+          value={value?.compatibilityLevel ?? ''}
+          disabled={value === undefined}
+          onChange={({ currentTarget }) => change(currentTarget.value)}
+        >
+          {value === undefined && <option value="">…</option>}
           {levels.map((level) => (
             <option key={level}>{level}</option>
           ))}

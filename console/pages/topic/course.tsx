@@ -2,7 +2,7 @@ import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { Chart } from '../../chart.tsx';
 import { useData } from '../../data.ts';
-import { Card, Loading, Problem, Time } from '../../parts.tsx';
+import { Card, LeftOut, Loading, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -19,6 +19,7 @@ interface TopicCourse {
     readonly from: number;
     readonly to: number;
   }[];
+  readonly deniedGroups: readonly string[];
   readonly rebalances: readonly { readonly atMs: number; readonly group: string; readonly reason: string }[];
 }
 
@@ -40,6 +41,7 @@ export function Course({ topic }: { readonly topic: string }) {
         </Card>
       )}
       {value !== undefined && value.atMs.length >= 2 && <Charts topic={topic} course={value} />}
+      <LeftOut reason="Groups that you may not describe are left out" names={value?.deniedGroups} />
     </>
   );
 }

@@ -55,6 +55,8 @@ export function Deletion({ topic }: { readonly topic: string }) {
         action: 'Delete the topic',
         children: (
           <p>
+            {partitions.some(({ end }) => end === null) &&
+              'Some partitions have no leader, so their records are not counted. '}
             Its {countOf(recordsIn(partitions), 'record')} in {countOf(partitions.length, 'partition')} will be gone.{' '}
             {readers.length > 0 && `Groups that read it: ${readers.map(({ name }) => name).join(', ')}.`}
           </p>

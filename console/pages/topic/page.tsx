@@ -1,6 +1,8 @@
 import { path } from '../../addresses.ts';
-import { Changes } from '../../caller.tsx';
-import { Tabs } from '../../parts.tsx';
+import { ask } from '../../api.ts';
+import { Changes, ReadOnly } from '../../caller.tsx';
+import { useData } from '../../data.ts';
+import { Problem, Tabs } from '../../parts.tsx';
 import { Messages } from '../messages/page.tsx';
 import { Course } from './course.tsx';
 import { Deletion } from './deletion.tsx';
@@ -20,22 +22,29 @@ export function TopicPage({ name, part }: { readonly name: string; readonly part
   const home = `#${path`/topics/${name}`}`;
   const tabs = Object.entries(parts).map(([to, title]) => [title, to === '' ? home : `${home}/${to}`]);
   const current = Object.hasOwn(parts, part) ? parts[part as keyof typeof parts] : 'Messages';
+  const kind = useData(() => ask<{ isInternal: boolean }>(path`/console/api/topics/${name}/kind`), [name]);
   return (
     <>
       <h2>{name}</h2>
+      <Problem text={kind.problem} />
+      {kind.value?.isInternal && (
+        <p class="soft">
+          The cluster keeps its own state in this internal topic, so only its settings can be changed here.
+        </p>
+      )}
       <Tabs tabs={Object.fromEntries(tabs)} current={current} />
-      {current === 'Messages' && <Messages topic={name} />}
-      {current === 'History' && <Course topic={name} />}
-      {current === 'Groups' && <Readers topic={name} />}
-      {current === 'Partitions' && <Partitions topic={name} />}
-      {current === 'Settings' && (
-        <>
-          <TopicSettings topic={name} />
+      {current === 'Settings' && <TopicSettings topic={name} />}
+      <ReadOnly isReadOnly={kind.value?.isInternal !== false}>
+        {current === 'Messages' && <Messages topic={name} />}
+        {current === 'History' && <Course topic={name} />}
+        {current === 'Groups' && <Readers topic={name} />}
+        {current === 'Partitions' && <Partitions topic={name} />}
+        {current === 'Settings' && (
           <Changes>
             <Deletion topic={name} />
           </Changes>
-        </>
-      )}
+        )}
+      </ReadOnly>
     </>
   );
 }

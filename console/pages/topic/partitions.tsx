@@ -5,7 +5,7 @@ import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Facts, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { bytes, count } from '../../texts.ts';
+import { count, size } from '../../texts.ts';
 
 export interface Partition {
   readonly partition: number;
@@ -15,7 +15,8 @@ export interface Partition {
   readonly eligibleLeaders: readonly number[] | null;
   readonly start: number | null;
   readonly end: number | null;
-  readonly bytes: number;
+  readonly bytes: number | null;
+  readonly tieredRecords?: number;
 }
 
 export const loadPartitions = async (topic: string): Promise<readonly Partition[]> =>
@@ -24,6 +25,12 @@ export const loadPartitions = async (topic: string): Promise<readonly Partition[
 /** Deleted records and markers of transactions within a partition count, too. */
 export function recordsIn(partitions: readonly Partition[]): number {
   return partitions.reduce((sum, { start, end }) => sum + (end ?? 0) - (start ?? 0), 0);
+}
+
+function sizeOf(partitions: readonly Partition[]): string {
+  const sum = (field: 'bytes' | 'tieredRecords'): number =>
+    partitions.reduce((all, each) => all + (each[field] ?? 0), 0);
+  return size(partitions.some(({ bytes }) => bytes === null) ? null : sum('bytes'), sum('tieredRecords'));
 }
 
 export function Partitions({ topic }: { readonly topic: string }) {
@@ -44,8 +51,8 @@ export function Partitions({ topic }: { readonly topic: string }) {
       {value !== undefined && (
         <Facts
           facts={{
-            Records: count(recordsIn(value)),
-            Size: bytes(value.reduce((sum, each) => sum + each.bytes, 0)),
+            Records: value.some(({ end }) => end === null) ? '?' : count(recordsIn(value)),
+            Size: sizeOf(value),
             Partitions: count(value.length),
           }}
         />
@@ -72,7 +79,17 @@ export function Partitions({ topic }: { readonly topic: string }) {
   );
 }
 
-function rowOf({ partition, leader, replicas, inSyncReplicas, eligibleLeaders, start, end, bytes: size }: Partition) {
+function rowOf({
+  partition,
+  leader,
+  replicas,
+  inSyncReplicas,
+  eligibleLeaders,
+  start,
+  end,
+  bytes,
+  tieredRecords,
+}: Partition) {
   return [
     partition,
     leader < 0 ? <span class="bad">none</span> : leader,
@@ -82,6 +99,6 @@ function rowOf({ partition, leader, replicas, inSyncReplicas, eligibleLeaders, s
     start === null || end === null ? '' : count(end - start),
     start === null ? '' : count(start),
     end === null ? '' : count(end),
-    bytes(size),
+    size(bytes, tieredRecords),
   ];
 }

@@ -3,14 +3,14 @@ import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { count } from '../../texts.ts';
+import { countOrUnknown } from '../../texts.ts';
 
 export interface Reader {
   readonly name: string;
   readonly state: string;
   /** Those that read this topic; null if that is not known. */
   readonly members: number | null;
-  readonly behind: number;
+  readonly behind: number | null;
 }
 
 export const loadReaders = (topic: string) => ask<readonly Reader[]>(path`/console/api/topics/${topic}/groups`);
@@ -25,7 +25,7 @@ export function Readers({ topic }: { readonly topic: string }) {
           heads={['Group', '#Behind', '#Members', 'State']}
           rows={value?.map(({ name, state, members, behind }) => [
             <NameLink page="groups" name={name} />,
-            count(behind),
+            countOrUnknown(behind),
             members ?? '?',
             state,
           ])}

@@ -4,8 +4,10 @@ import type { TopicPartition } from '../../../client/cluster.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf, whole } from '../../http/shapes.ts';
+import { unreadableTopics } from '../../shared/permitted.ts';
 import { type DescribedRecord, describedRecord } from '../../shared/readable.ts';
 import { allGroups } from '../groups/all-groups.ts';
+import { isInternalTopic } from '../internal-topics.ts';
 import { timeIn } from '../place-text.ts';
 import { rangesOf } from '../ranges.ts';
 import { type Stretch, scan } from '../scan.ts';
@@ -34,7 +36,7 @@ const question = object({
 type Found = DescribedRecord & { readonly place: string };
 
 /** Finds what happened to an order, a user or a request: its records in several topics, and the groups that read them. */
-export function followRoutes({ client, payloads }: ConsoleServices): Route[] {
+export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices): Route[] {
   return [
     withBody(question, {
       method: 'POST',
@@ -47,7 +49,9 @@ export function followRoutes({ client, payloads }: ConsoleServices): Route[] {
         if (asked.text.length > longestText) throw new HttpError(422, `text has more than ${longestText} characters`);
         const connected = await client();
         const found: Found[] = [];
-        const scanned = await scan(connected, await stretchesOf(connected, asked), async (record) => {
+        const places = asked.next ?? (await partitionsOf(connected, asked.topics ?? [], schemasTopic));
+        const { stretches, ...leftOut } = await stretchesOf(connected, places, asked);
+        const scanned = await scan(connected, stretches, async (record) => {
           const described = await describedRecord(payloads, record, true);
           const place = mentionIn(described, asked.text);
           if (place !== null) found.push({ ...described, place });
@@ -55,37 +59,60 @@ export function followRoutes({ client, payloads }: ConsoleServices): Route[] {
         });
         found.sort((a, b) => a.timestamp - b.timestamp);
         const { count, isWhole, next } = scanned;
-        return { records: await withReaders(connected, found), scanned: count, isWhole, next: isWhole ? [] : next };
+        return {
+          records: await withReaders(connected, found),
+          scanned: count,
+          isWhole,
+          next: isWhole ? [] : next,
+          ...leftOut,
+        };
       },
     }),
   ];
 }
 
+interface Searched {
+  readonly stretches: Stretch[];
+  /** Topics that the caller may not read. */
+  readonly deniedTopics: string[];
+  /** Partitions whose leader does not respond. */
+  readonly unavailablePartitions: string[];
+}
+
 /** From a time to the end of each partition, or from where an earlier search ended. Throws HttpError. */
-async function stretchesOf(client: Client, { topics, from, next }: ValueOf<typeof question>): Promise<Stretch[]> {
-  const places = next ?? (await partitionsOf(client, topics ?? []));
+async function stretchesOf(
+  client: Client,
+  places: readonly TopicPartition[],
+  { from, next }: ValueOf<typeof question>,
+): Promise<Searched> {
   if (places.length > mostPartitions)
     throw new HttpError(422, `these topics have more than ${mostPartitions} partitions: choose fewer topics`);
-  const ranges = await rangesOf(client, places);
-  const known = places.filter((place) => ranges.has(partitionName(place)));
+  const denied = new Set(await unreadableTopics(client, places));
+  const readable = places.filter(({ topic }) => !denied.has(topic));
+  const ranges = await rangesOf(client, readable);
+  const known = readable.filter((place) => ranges.has(partitionName(place)));
   const timestampMs = from === undefined ? undefined : timeIn(from);
   if (from !== undefined && timestampMs === undefined) throw new HttpError(422, `from is not a time: ${from}`);
   const starts =
     next !== undefined || timestampMs === undefined
       ? undefined
       : await client.admin.offsets(known.map(({ topic, partition }) => ({ topic, partition, at: { timestampMs } })));
-  return known.map((place, index) => {
+  const stretches = known.map((place, index) => {
     const { start, end } = ranges.get(partitionName(place))!;
     const { topic, partition } = place;
     const wanted = 'offset' in place ? (place.offset as number) : (starts?.[index]?.offset ?? start);
     return { topic, partition, from: wanted < 0 ? end : Math.max(start, wanted), end };
   });
+  const unavailablePartitions = readable.map(partitionName).filter((name) => !ranges.has(name));
+  return { stretches, deniedTopics: [...denied], unavailablePartitions };
 }
 
-async function partitionsOf(client: Client, names: readonly string[]): Promise<TopicPartition[]> {
+async function partitionsOf(client: Client, names: readonly string[], schemasTopic: string): Promise<TopicPartition[]> {
   const topics =
     names.length === 0
-      ? (await client.admin.allTopics()).filter(({ isInternal }) => !isInternal)
+      ? (await client.admin.allTopics()).filter(
+          ({ name, isInternal }) => !isInternal && !isInternalTopic(name, schemasTopic),
+        )
       : await Promise.all(names.map((name) => client.admin.topic(name)));
   return topics.flatMap(({ name: topic, partitions }) => partitions.map(({ partition }) => ({ topic, partition })));
 }

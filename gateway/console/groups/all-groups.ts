@@ -18,6 +18,8 @@ export interface KnownGroup {
   /** The partitions that each member reads. Null if the coordinator does not tell. */
   readonly members: readonly (readonly TopicPartition[])[] | null;
   readonly committed: readonly CommittedOffset[];
+  /** The coordinator has refused to tell them, so `committed` or `queued` is empty without meaning so. */
+  readonly hasUnknownOffsets?: boolean;
   /** Only for share groups, which commit nothing. */
   readonly queued?: readonly ShareOffset[] | undefined;
 }
@@ -53,6 +55,7 @@ async function groupsOn(client: Client, node: number, withMembers: boolean): Pro
     ...asked,
   ]);
   const members = new Map(found.flatMap((each) => [...each]));
+  const withoutOffsets = new Set(ofType('other').map(({ groupId }) => groupId));
   return groups.map(({ groupId: name, groupState: state, groupType, protocolType }) => ({
     name,
     state,
@@ -60,6 +63,7 @@ async function groupsOn(client: Client, node: number, withMembers: boolean): Pro
     protocol: protocolType,
     members: memberless.has(state) ? [] : (members.get(name) ?? null),
     committed: committed.get(name) ?? [],
+    hasUnknownOffsets: !committed.has(name) && !queued.has(name) && !withoutOffsets.has(name),
     queued: queued.get(name),
   }));
 }
@@ -130,7 +134,9 @@ async function taskReaders(client: Client, node: number, groupIds: string[]) {
 async function queuedFor(client: Client, node: number, ids: string[]) {
   const request = { groups: ids.map((groupId) => ({ groupId, topics: null })) };
   const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { node });
-  return groups.map((group) => [group.groupId, shareOffsetsIn(group)] as const);
+  return groups
+    .filter(({ errorCode }) => errorCode === 0)
+    .map((group) => [group.groupId, shareOffsetsIn(group)] as const);
 }
 
 async function committedBy(client: Client, node: number, ids: string[]) {

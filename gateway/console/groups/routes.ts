@@ -11,7 +11,7 @@ import { neededText } from '../query.ts';
 import { rangesOf } from '../ranges.ts';
 import type { ConsoleServices } from '../services.ts';
 import { allGroups } from './all-groups.ts';
-import { partitionsOf, progressOf, totalBehind } from './progress.ts';
+import { lagOf, partitionsOf, progressOf, totalBehind } from './progress.ts';
 import { moveOffsets, newOffsets, plannedOffsets } from './set-offsets.ts';
 
 /** How routes name their group. */
@@ -87,9 +87,8 @@ async function listed(client: Client): Promise<object[]> {
   const ranges = await rangesOf(client, groups.flatMap(partitionsOf));
   return groups.map((group) => {
     const { name, state, type, protocol, members } = group;
-    const progress = progressOf(group, ranges);
-    const topics = new Set(progress.map(({ topic }) => topic)).size;
-    return { name, state, type, protocol, members: members?.length ?? null, topics, behind: totalBehind(progress) };
+    const topics = new Set(partitionsOf(group).map(({ topic }) => topic)).size;
+    return { name, state, type, protocol, members: members?.length ?? null, topics, behind: lagOf(group, ranges) };
   });
 }
 

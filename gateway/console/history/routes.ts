@@ -1,5 +1,7 @@
 import type { Client } from '../../../client/client.ts';
 import { rebalancesOf } from '../../../client/groups.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
 import type { Route } from '../../http/route.ts';
 import type { ConsoleServices } from '../services.ts';
 import type { TopicCourse } from './topic-history.ts';
@@ -18,13 +20,24 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
         const [connected, topic] = [await client(), call.part('topic')];
         // Throws if the caller may not see the topic.
         await connected.admin.topic(topic);
-        const visible = new Set((await connected.admin.groups()).map(({ groupId }) => groupId));
-        const course = describedCourse(history.of(topic), visible);
+        const listed = new Set((await connected.admin.groups()).map(({ groupId }) => groupId));
+        const known = history.of(topic);
+        const readers = [...(known?.behind.keys() ?? [])].filter((name) => listed.has(name));
+        const deniedGroups = await deniedAmong(connected, readers);
+        const course = describedCourse(known, listed.difference(new Set(deniedGroups)));
         const names = course.groups.slice(0, mostGroups).map(({ name }) => name);
-        return { ...course, rebalances: await rebalancesIn(connected, names, course.atMs[0] ?? 0) };
+        return { ...course, deniedGroups, rebalances: await rebalancesIn(connected, names, course.atMs[0] ?? 0) };
       },
     },
   ];
+}
+
+/** Describe on the cluster lists all groups, also those that the caller may not describe. Any broker checks that first. */
+async function deniedAmong(client: Client, groups: string[]): Promise<string[]> {
+  if (groups.length === 0) return [];
+  return (await client.call(apiKey.DescribeGroups, { groups })).groups
+    .filter((each) => each.errorCode === errorCode.GROUP_AUTHORIZATION_FAILED)
+    .map(({ groupId }) => groupId);
 }
 
 type Values = readonly (number | null)[];

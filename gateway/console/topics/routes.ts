@@ -1,9 +1,13 @@
+import type { Outcome } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { describeTopics } from '../../../client/describe-topics.ts';
+import type { FoundOffset } from '../../../client/list-offsets.ts';
+import { countUnderReplicated } from '../../../client/under-replicated.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import { allGroups } from '../groups/all-groups.ts';
-import { partitionsOf, progressOf, totalBehind } from '../groups/progress.ts';
+import { lagOf, partitionsOf } from '../groups/progress.ts';
+import { isInternalTopic } from '../internal-topics.ts';
 import { rangesOf } from '../ranges.ts';
 import type { ConsoleServices } from '../services.ts';
 import { bytesBy, replicaSizes } from '../sizes.ts';
@@ -12,14 +16,15 @@ import { deletions, plannedDeletions } from './delete-records.ts';
 const one = '/console/api/topics/:topic';
 
 /** Topics, what they hold, and the groups that read them. */
-export function topicRoutes({ client }: ConsoleServices): Route[] {
+export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] {
+  const isInternal = (name: string): boolean => isInternalTopic(name, schemasTopic);
   return [
     {
       method: 'GET',
       path: '/console/api/topics',
       query: { sizes: 'boolean' },
       summary: 'All topics with sizes; without them, and faster, if `sizes` is false',
-      handle: async (call) => listed(await client(), call.text('sizes') !== 'false'),
+      handle: async (call) => listed(await client(), call.text('sizes') !== 'false', isInternal),
     },
     {
       method: 'GET',
@@ -31,7 +36,13 @@ export function topicRoutes({ client }: ConsoleServices): Route[] {
       method: 'GET',
       path: one,
       summary: 'Partitions of a topic with replicas, eligible leaders, offsets and sizes',
-      handle: async (call) => details(await client(), call.part('topic')),
+      handle: async (call) => details(await client(), call.part('topic'), isInternal(call.part('topic'))),
+    },
+    {
+      method: 'GET',
+      path: `${one}/kind`,
+      summary: 'Whether a topic of this name holds the state of brokers or of the registry',
+      handle: (call) => ({ isInternal: isInternal(call.part('topic')) }),
     },
     {
       method: 'GET',
@@ -53,6 +64,8 @@ export function topicRoutes({ client }: ConsoleServices): Route[] {
       handle: async (call) => {
         const { offsets } = await call.body();
         const topic = call.part('topic');
+        if (isInternal(topic))
+          throw new HttpError(400, `${topic} is an internal topic, whose records the cluster needs`);
         await (await client()).admin.deleteRecords(offsets.map((each) => ({ topic, ...each })));
         return new Reply(204, null);
       },
@@ -60,16 +73,17 @@ export function topicRoutes({ client }: ConsoleServices): Route[] {
   ];
 }
 
-async function listed(client: Client, withSizes: boolean): Promise<object[]> {
+async function listed(client: Client, withSizes: boolean, isInternal: (name: string) => boolean): Promise<object[]> {
   const [topics, bytes] = await Promise.all([client.admin.allTopics(), withSizes ? bytesByTopic(client) : null]);
-  return topics.map(({ name, isInternal, partitions }) => ({
+  const underReplicated = await countUnderReplicated(client, topics);
+  return topics.map(({ name, partitions, ...topic }) => ({
     name,
-    isInternal,
+    isInternal: topic.isInternal || isInternal(name),
     partitions: partitions.length,
     replicas: partitions[0]?.replicas.length ?? 0,
-    outOfSync: partitions.filter(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length).length,
+    outOfSync: underReplicated.get(name),
     leaderless: partitions.filter(({ leader }) => leader < 0).length,
-    ...(bytes !== null && { bytes: bytes.get(name) ?? 0 }),
+    ...(bytes !== null && { bytes: bytes.get(name) ?? null }),
   }));
 }
 
@@ -81,41 +95,61 @@ async function contents(client: Client): Promise<object> {
   const places = topics.flatMap(({ name: topic, partitions }) =>
     partitions.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
   );
-  const records = new Map<string, number>();
+  const counted: { readonly topic: string; readonly records: number; readonly tieredRecords: number }[] = [];
   for (let start = 0; start < places.length; start += partitionsAtOnce) {
     const some = places.slice(start, start + partitionsAtOnce);
-    const [starts, ends] = await Promise.all(
-      (['earliest', 'latest'] as const).map((at) => client.admin.tryOffsets(some.map((each) => ({ ...each, at })))),
+    const [starts, ends, locals] = await Promise.all(
+      offsetKinds.map((at) => client.admin.tryOffsets(some.map((each) => ({ ...each, at })))),
     );
     for (const [index, { topic }] of some.entries()) {
       const [first, end] = [starts![index]!, ends![index]!];
       if ('offset' in first && 'offset' in end)
-        records.set(topic, (records.get(topic) ?? 0) + end.offset - first.offset);
+        counted.push({ topic, records: end.offset - first.offset, tieredRecords: onlyInTier(first, locals![index]!) });
     }
   }
-  const found = topics.map(({ name }) => [name, { records: records.get(name) ?? null, bytes: bytes.get(name) ?? 0 }]);
+  const byTopic = Map.groupBy(counted, ({ topic }) => topic);
+  const found = topics.map(({ name, partitions }) => {
+    const own = byTopic.get(name) ?? [];
+    const sum = (field: 'records' | 'tieredRecords'): number => own.reduce((all, each) => all + each[field], 0);
+    const records = own.length === partitions.length ? sum('records') : null;
+    return [name, { records, bytes: bytes.get(name) ?? null, ...tiered(sum('tieredRecords')) }];
+  });
   return Object.fromEntries(found);
 }
 
-async function details(client: Client, name: string): Promise<object> {
+const offsetKinds = ['earliest', 'latest', 'earliest-local'] as const;
+
+/** The records before the local log start offset take no disk space. Brokers without tiering may refuse to tell it. */
+function onlyInTier(start: FoundOffset, localStart: Outcome<FoundOffset>): number {
+  return 'offset' in localStart ? Math.max(0, localStart.offset - start.offset) : 0;
+}
+
+function tiered(tieredRecords: number): object {
+  return tieredRecords > 0 ? { tieredRecords } : {};
+}
+
+async function details(client: Client, name: string, hasInternalName: boolean): Promise<object> {
   for await (const { id, isInternal, partitions } of describeTopics(client, [name])) {
     const places = partitions.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic: name, partition }));
-    const [starts, ends, sizes] = await Promise.all([
+    const [starts, ends, locals, sizes] = await Promise.all([
       client.admin.offsets(places.map((place) => ({ ...place, at: 'earliest' }))),
       client.admin.offsets(places.map((place) => ({ ...place, at: 'latest' }))),
+      client.admin.tryOffsets(places.map((place) => ({ ...place, at: 'earliest-local' }))),
       replicaSizes(client, [{ topic: name, partitions: partitions.map(({ partition }) => partition) }]),
     ]);
     const offsetsOf = (found: typeof starts) => new Map(found.map((each) => [each.partition, each.offset]));
     const [first, end] = [offsetsOf(starts), offsetsOf(ends)];
+    const inTier = new Map(starts.map((each, index) => [each.partition, onlyInTier(each, locals[index]!)]));
     const replicaName = (partition: number, broker: number): string => `${partition} ${broker}`;
     const bytes = bytesBy(sizes, ({ partition, broker }) => replicaName(partition, broker));
     const described = partitions.map((each) => ({
       ...each,
       start: first.get(each.partition) ?? null,
       end: end.get(each.partition) ?? null,
-      bytes: bytes.get(replicaName(each.partition, each.leader)) ?? 0,
+      bytes: bytes.get(replicaName(each.partition, each.leader)) ?? null,
+      ...tiered(inTier.get(each.partition) ?? 0),
     }));
-    return { name, id, isInternal, partitions: described };
+    return { name, id, isInternal: isInternal || hasInternalName, partitions: described };
   }
   throw new HttpError(40401, `There is no topic ${name}.`);
 }
@@ -137,7 +171,7 @@ async function readers(client: Client, topic: string): Promise<object[]> {
     name: group.name,
     state: group.state,
     members: group.members?.filter((assigned) => assigned.length > 0).length ?? null,
-    behind: totalBehind(progressOf(group, ranges)),
+    behind: lagOf(group, ranges),
   }));
 }
 

@@ -1,6 +1,6 @@
 import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
-import { anything, int32, object, oneOf, optional, type Shape, text, type ValueOf } from '../../http/shapes.ts';
+import { anything, int32, listOf, object, oneOf, optional, type Shape, text, type ValueOf } from '../../http/shapes.ts';
 import type { Payloads, SchemaType, SchemaVersion } from '../../shared/payloads.ts';
 import { bytesOfBase64, chosenSchema, encoded, newestSchema } from '../embedded.ts';
 import { subjectBy, subjectStrategies } from './subject-strategies.ts';
@@ -22,6 +22,8 @@ export const recordData = object({
   schema_id: optional(int32),
   schema_version: optional(int32),
   schema: optional(text),
+  /** Which message of a Protobuf schema the data is; otherwise the first. Confluent's proxy lacks this field. */
+  message_indexes: optional(listOf(int32, 1, 100)),
   data: anything,
 });
 
@@ -49,7 +51,7 @@ export async function encodedData(
     const bytes = plainBytes(type ?? 'BINARY', given.data);
     return { bytes, described: { type: type ?? 'BINARY', size: bytes.length } };
   }
-  const bytes = await encoded(payloads, stored, given.data);
+  const bytes = await encoded(payloads, stored, given.data, given.message_indexes);
   const named = { subject: stored.subject, schema_id: stored.id, schema_version: stored.version };
   return { bytes, described: { type: typeOfSchema[stored.schemaType], ...named, size: bytes.length } };
 }

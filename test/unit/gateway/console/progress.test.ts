@@ -21,7 +21,7 @@ test('a group is behind in partitions that it reads and has committed nothing of
   assert.equal(totalBehind(progress), 310);
 });
 
-test('partitions that are gone count nothing, and a commit behind the end neither', () => {
+test('a partition without a range makes the lag unknown, and a commit beyond the end counts nothing', () => {
   const group = {
     members: null,
     committed: [
@@ -37,4 +37,5 @@ test('partitions that are gone count nothing, and a commit behind the end neithe
       [null, null],
     ],
   );
+  assert.equal(totalBehind(progress), null);
 });

@@ -1,0 +1,76 @@
+import type { Client } from '../../client/client.ts';
+import type { ReadRecord } from '../../client/read-records.ts';
+import { maxScanMs, type Stretch, scan } from './scan.ts';
+
+export interface Match {
+  readonly record: { readonly timestamp: number; readonly offset: number };
+  readonly bytes: number;
+}
+
+export interface EarlierSearch {
+  /** Null for a record that is not wanted. */
+  readonly match: (record: ReadRecord) => Promise<Match | null>;
+  readonly maxRecords: number;
+  readonly maxBytes: number;
+}
+
+export interface EarlierRecords {
+  readonly matches: readonly Match[];
+  readonly scannedCount: number;
+  /** What is left to search when the time is over; empty if the search has ended. */
+  readonly unsearched: readonly Stretch[];
+}
+
+/**
+ * The newest matching records of the ranges. Logs can only be read forward, so it reads windows of growing size from the
+ * ends back. The last offsets may hold only transaction markers, compacted gaps, or records that do not match.
+ */
+export async function searchBackward(
+  client: Client,
+  ranges: readonly Stretch[],
+  search: EarlierSearch,
+): Promise<EarlierRecords> {
+  const deadlineMs = performance.now() + maxScanMs;
+  let unsearched = ranges.filter(({ from, end }) => from < end);
+  let matches: readonly Match[] = [];
+  let scannedCount = 0;
+  for (let size = Math.ceil(search.maxRecords / unsearched.length); unsearched.length > 0; size *= 4) {
+    const windows = unsearched.map((range) => ({ ...range, from: Math.max(range.from, range.end - size) }));
+    const newest = new NewestMatches(matches, search);
+    const scanned = await scan(client, windows, async (record) => {
+      newest.add(await search.match(record));
+      return true;
+    });
+    // The next request reads an unfinished window again.
+    if (!scanned.isWhole) break;
+    scannedCount += scanned.count;
+    matches = newest.matches;
+    unsearched = unsearched
+      .map((range, index) => ({ ...range, end: windows[index]!.from }))
+      .filter(({ from, end }) => from < end && !newest.isFull);
+    if (performance.now() > deadlineMs) break;
+  }
+  return { matches, scannedCount, unsearched };
+}
+
+/** Keeps the newest matches within the limits, oldest first. */
+class NewestMatches {
+  readonly matches: Match[];
+  isFull = false;
+  private readonly limits: EarlierSearch;
+
+  constructor(before: readonly Match[], limits: EarlierSearch) {
+    this.matches = [...before];
+    this.limits = limits;
+  }
+
+  add(match: Match | null): void {
+    if (match === null) return;
+    const { matches, limits } = this;
+    matches.splice(matches.findLastIndex(({ record }) => record.timestamp <= match.record.timestamp) + 1, 0, match);
+    let bytes = matches.reduce((sum, each) => sum + each.bytes, 0);
+    this.isFull ||= matches.length >= limits.maxRecords || bytes >= limits.maxBytes;
+    while (matches.length > limits.maxRecords || (matches.length > 1 && bytes > limits.maxBytes))
+      bytes -= matches.shift()!.bytes;
+  }
+}

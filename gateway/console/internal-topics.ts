@@ -1,0 +1,6 @@
+const ofBrokers = ['__consumer_offsets', '__transaction_state', '__share_group_state', '__remote_log_metadata'];
+
+/** Topics that hold the state of brokers or of the registry. Metadata responses mark only some of them as internal. */
+export function isInternalTopic(name: string, schemasTopic: string): boolean {
+  return name === schemasTopic || ofBrokers.includes(name) || name.startsWith('_millrace_');
+}

@@ -1,0 +1,36 @@
+/** Asks brokers what a caller may do, without an attempt that the audit log would show as denied. */
+import type { Client } from '../../client/client.ts';
+import { refuseError } from '../../client/errors.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import { aclOperation } from '../../engine/security/acl-codes.ts';
+
+/** A broker without an authorizer may leave out the authorized operations. */
+const omitted = -(2 ** 31);
+
+function allows(operations: number, operation: 'Read' | 'Describe'): boolean {
+  return operations === omitted || (operations & (1 << aclOperation[operation])) !== 0;
+}
+
+/** Those of the topics that the client may not read. */
+export async function unreadableTopics(
+  client: Client,
+  places: readonly { readonly topic: string }[],
+): Promise<string[]> {
+  const topics = [...new Set(places.map(({ topic }) => topic))].map((name) => ({ name }));
+  if (topics.length === 0) return [];
+  const request = { topics, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
+  return (await client.call(apiKey.Metadata, request)).topics
+    .filter(
+      (each) =>
+        each.errorCode === errorCode.TOPIC_AUTHORIZATION_FAILED || !allows(each.topicAuthorizedOperations, 'Read'),
+    )
+    .map(({ name }) => name ?? '');
+}
+
+/** Throws KafkaError. */
+export async function mayDescribeCluster(client: Client): Promise<boolean> {
+  const cluster = await client.call(apiKey.DescribeCluster, { includeClusterAuthorizedOperations: true });
+  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  return allows(cluster.clusterAuthorizedOperations, 'Describe');
+}

@@ -3,6 +3,7 @@ import { Fifo } from '../engine/base/fifo.ts';
 import type { TlsClient } from '../engine/io/net/tls-client.ts';
 import { apiRow } from '../engine/protocol/api-table.ts';
 import { FrameAssembler } from '../engine/protocol/frame-assembler.ts';
+import type { TaggedFields } from '../engine/protocol/own-fields.ts';
 import { Reader } from '../engine/protocol/reader.ts';
 import { requestHead } from '../engine/protocol/request-head.ts';
 import { Writer } from '../engine/protocol/writer.ts';
@@ -23,6 +24,8 @@ export interface ConnectionOptions {
   readonly tls?: (() => Promise<TlsClient>) | undefined;
   /** Absent: the broker asks for no log-in with SASL. */
   readonly logIn?: SaslClients | undefined;
+  /** See `ConnectSettings`. */
+  readonly forwardedAddress?: TaggedFields;
 }
 
 /** Brokers close a connection that was idle for ten minutes. This side does so first: no request meets that moment. */

@@ -1,23 +1,21 @@
 import { createHash } from 'node:crypto';
 import { type Client, connect } from '../client/client.ts';
-import { KafkaError } from '../client/errors.ts';
 import type { Producer } from '../client/producer.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import { digests } from '../engine/io/digests.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clients.ts';
+import {
+  type CallerConnection,
+  type CallerSettings,
+  connectCaller,
+  credentialsText,
+  isRefused,
+  logInWith,
+  unauthorised,
+} from './caller-connections.ts';
 import { Caller } from './http/caller.ts';
-import { HttpError } from './http/http-error.ts';
-import { credentialsIn, nameAndPassword } from './identity.ts';
-
-export interface CallerSettings extends ConnectSettings {
-  /** The SASL mechanisms with which callers can log in. Empty if the cluster does not ask clients to log in. */
-  readonly mechanisms: readonly string[];
-}
+import type { LastingClient } from './rest/v2/consumers.ts';
 
 interface Session {
   readonly key: string;
-  readonly client: Promise<Client>;
+  readonly connection: Promise<CallerConnection>;
   isLoggedIn: boolean;
   producer: Producer | null;
   /** The number of open requests that use it. */
@@ -55,15 +53,34 @@ export class CallerClients implements AsyncDisposable {
   }
 
   /** The client for the caller of the current request. Throws HttpError if the caller cannot log in. */
-  client(): Promise<Client> {
-    return this.session().client;
+  async client(): Promise<Client> {
+    return (await this.session().connection).client;
+  }
+
+  /** A further client for the current caller, which outlives its session and its token. Throws HttpError. */
+  async lastingClient(): Promise<LastingClient> {
+    const { settings, mechanism } = await this.session().connection;
+    let { authorization } = currentCaller();
+    const logIn = mechanism === null ? undefined : () => logInWith(mechanism, authorization)();
+    return {
+      client: await connect({ ...settings, logIn }),
+      address: this.forwardedAddress,
+      renew: () => {
+        authorization = currentCaller().authorization;
+      },
+    };
+  }
+
+  /** The address by which brokers know the current caller; null if they see only the gateway's. */
+  private get forwardedAddress(): string | null {
+    return this.settings.forward === undefined ? null : currentCaller().address;
   }
 
   /** Throws HttpError if callers have to log in, and the current one cannot. */
   async admit(): Promise<void> {
     if (!this.haveToLogIn) return;
     const session = this.session();
-    await session.client;
+    await session.connection;
     if (performance.now() - session.checkedAtMs > this.limits.checkMs) await this.checkAgain(session);
   }
 
@@ -73,18 +90,18 @@ export class CallerClients implements AsyncDisposable {
 
   async producer(): Promise<Producer> {
     const session = this.session();
-    const client = await session.client;
+    const { client } = await session.connection;
     session.producer ??= client.producer();
     return session.producer;
   }
 
   private session(): Session {
-    const header = this.haveToLogIn ? (Caller.current?.authorization ?? '') : '';
+    const header = this.haveToLogIn ? currentCaller().authorization : null;
     // Only a hash is kept, no password.
-    const key = createHash('sha256').update(header).digest('hex');
+    const key = createHash('sha256').update(`${this.forwardedAddress} ${header}`).digest('hex');
     const known = this.sessions.get(key);
     if (known !== undefined) return inUse(known);
-    const client = this.connected(header).then(
+    const connection = connectCaller(this.settings, currentCaller()).then(
       (connected) => {
         session.isLoggedIn = true;
         this.closeOldest();
@@ -92,34 +109,28 @@ export class CallerClients implements AsyncDisposable {
       },
       (error) => {
         if (this.sessions.get(key) === session) this.sessions.delete(key);
-        throw isRefused(error) ? unauthorised('the cluster refuses this name and password') : error;
+        throw isRefused(error) ? unauthorised(`the cluster refuses ${credentialsText(header)}`) : error;
       },
     );
     const nowMs = performance.now();
     const times = { usedAtMs: nowMs, checkedAtMs: nowMs };
-    const session: Session = { key, client, isLoggedIn: false, producer: null, uses: 0, ...times, check: null };
+    const session: Session = { key, connection, isLoggedIn: false, producer: null, uses: 0, ...times, check: null };
     this.sessions.set(key, session);
     return inUse(session);
   }
 
-  /** Throws HttpError if the caller cannot log in. */
-  private connected(header: string): Promise<Client> {
-    const { mechanisms, ...settings } = this.settings;
-    return connectBy(settings, this.haveToLogIn ? logInsOf(header, mechanisms) : [undefined]);
-  }
-
   /** Requests at the same time share a check. If no broker answers, the session goes on. */
   private async checkAgain(session: Session): Promise<void> {
-    session.check ??= this.connected(Caller.current?.authorization ?? '')
+    session.check ??= connectCaller(this.settings, currentCaller())
       .then(
-        (client) => {
+        ({ client }) => {
           session.checkedAtMs = performance.now();
           return client.close();
         },
         (error: unknown) => {
           if (!isRefused(error)) return;
           this.close(session.key, session);
-          throw unauthorised('the cluster refuses this name and password now');
+          throw unauthorised(`the cluster refuses ${credentialsText(currentCaller().authorization)} now`);
         },
       )
       .finally(() => {
@@ -150,9 +161,9 @@ export class CallerClients implements AsyncDisposable {
   private async close(key: string, session: Session): Promise<void> {
     this.sessions.delete(key);
     // Errors of the client or the producer were already reported to their callers.
-    const [client] = await Promise.allSettled([session.client]);
+    const [connection] = await Promise.allSettled([session.connection]);
     await Promise.allSettled([session.producer?.close()]);
-    if (client.status === 'fulfilled') await Promise.allSettled([client.value.close()]);
+    if (connection.status === 'fulfilled') await Promise.allSettled([connection.value.client.close()]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -172,44 +183,6 @@ function inUse(session: Session): Session {
   return session;
 }
 
-/** Tries each log-in, because only one of the mechanisms may know the name. */
-async function connectBy(settings: ConnectSettings, ways: readonly (SaslClients | undefined)[]): Promise<Client> {
-  for (const [index, logIn] of ways.entries()) {
-    try {
-      return await connect({ ...settings, ...(logIn && { logIn }) });
-    } catch (error) {
-      if (!isRefused(error) || index === ways.length - 1) throw error;
-    }
-  }
-  throw unauthorised('the cluster knows no way to log in with a name and a password');
-}
-
-/** The log-ins that are possible with the caller's header. Throws HttpError if it has no name or token. */
-function logInsOf(header: string, mechanisms: readonly string[]): SaslClients[] {
-  const credentials = credentialsIn(header);
-  if (credentials === null) throw unauthorised('a name and a password are needed');
-  const { kind, content } = credentials;
-  if (kind === 'bearer') {
-    const fetchToken = async (): Promise<string> => content;
-    return mechanisms.includes('OAUTHBEARER')
-      ? [saslClients({ mechanism: 'OAUTHBEARER', jaas: null, digests, fetchToken })]
-      : [];
-  }
-  const { name, password } = nameAndPassword(content);
-  const quoted = (text: string): string => `"${text.replace(/[\\"]/g, '\\$&')}"`;
-  const jaas = `module required username=${quoted(name)} password=${quoted(password)};`;
-  return withPassword
-    .filter((each) => mechanisms.includes(each))
-    .map((mechanism) => saslClients({ mechanism, jaas, digests }));
-}
-
-/** Mechanisms that never send the password come first. */
-const withPassword = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'];
-
-function isRefused(error: unknown): boolean {
-  return error instanceof KafkaError && error.code === errorCode.SASL_AUTHENTICATION_FAILED;
-}
-
-function unauthorised(reason: string): HttpError {
-  return new HttpError(40101, `HTTP 401 Unauthorized: ${reason}`);
+function currentCaller(): Caller {
+  return Caller.current ?? new Caller(null);
 }

@@ -1,3 +1,4 @@
+import type { Logger } from '../engine/base/logger.ts';
 import type { AccessSettings } from './access-settings.ts';
 import type { CallerClients } from './caller-clients.ts';
 import { Editors } from './editors.ts';
@@ -5,18 +6,23 @@ import type { Answered, Door } from './http/application.ts';
 import { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
 import { isChange, type Route } from './http/route.ts';
-import { anonymous, type Identity, identityIn } from './identity.ts';
+import { anonymous, type Identity, identityIn, userKey } from './identity.ts';
 import { OpenIdProvider } from './open-id/provider.ts';
 import { authorizationOfSession, openIdRoutes } from './open-id/routes.ts';
 import { OpenIdSessions } from './open-id/sessions.ts';
+import { refusalOf } from './rest/errors.ts';
 
 /** Writes a line of the audit log. */
 export type Audit = (facts: object) => void;
+
+/** Anybody can cause a line, so it must be short. This leaves room for the names of a topic and a group. */
+const maxAuditedPathLength = 700;
 
 export interface DoorOptions {
   readonly callers: CallerClients;
   readonly access: AccessSettings;
   readonly audit?: Audit | undefined;
+  readonly logger: Logger;
 }
 
 /** Decides who gets in, and who may change something. Brokers decide about everything else, in the caller's name. */
@@ -29,17 +35,40 @@ export class GatewayDoor implements Door {
   private readonly editors: Editors;
   private readonly sessions: OpenIdSessions | null;
 
-  constructor({ callers, access, audit }: DoorOptions) {
+  constructor({ callers, access, audit, logger }: DoorOptions) {
     this.callers = callers;
     this.access = access;
     this.audit = audit;
     this.editors = new Editors(access.editors);
     const provider = access.openId && new OpenIdProvider(access.openId);
-    this.sessions = provider && new OpenIdSessions(provider);
+    this.sessions =
+      provider && new OpenIdSessions(provider, Date.now, (token) => userKey(`Bearer ${token}`, access.claims));
     this.routes =
       provider === null || this.sessions === null
         ? []
-        : openIdRoutes({ provider, sessions: this.sessions, publicUrl: access.publicUrl });
+        : openIdRoutes({
+            provider,
+            sessions: this.sessions,
+            publicUrl: access.publicUrl,
+            checkToken: (token) => this.checkToken(token),
+            notRevoked: (error) => logger.warn({ err: error }, 'a refresh token could not be revoked at logout'),
+          });
+  }
+
+  /** With a token that brokers refuse, the console would send the browser to the provider again and again. */
+  private async checkToken(token: string): Promise<void> {
+    const caller = new Caller(`Bearer ${token}`, Caller.current?.address);
+    try {
+      await caller.run(() => this.callers.admit());
+    } catch (error) {
+      if (!(error instanceof HttpError && error.status === 401)) throw refusalOf(error) ?? error;
+      throw new HttpError(
+        40301,
+        `The provider has logged you in, but the brokers do not accept its token (${error.message}). They need a listener with OAUTHBEARER that expects the token's issuer and audience; a broker's log has the reason.`,
+      );
+    } finally {
+      caller.answered();
+    }
   }
 
   async authorizationOf(request: Request): Promise<string | null> {
@@ -50,8 +79,15 @@ export class GatewayDoor implements Door {
   async admit(route: Route): Promise<void> {
     if (route.isPublic === true) return;
     await this.callers.admit();
+    if (this.callers.haveToLogIn) Caller.current!.user = userKey(Caller.current!.authorization!, this.access.claims);
     if (isChange(route) && !this.mayChange)
       throw new HttpError(40301, 'you can only read here: millrace.http.editors does not name you');
+  }
+
+  async readmit(route: Route, request: Request): Promise<void> {
+    if (Caller.current?.authorization !== null && (await this.authorizationOf(request)) === null)
+      throw new HttpError(40101, 'the session has ended');
+    await this.admit(route);
   }
 
   /** A browser answers `Basic` by asking for a name and a password. If there is a provider, the console goes there. */
@@ -60,18 +96,18 @@ export class GatewayDoor implements Door {
     return `${this.sessions !== null && isPage ? 'Bearer' : 'Basic'} realm="Kafka"`;
   }
 
-  answered({ route, request, status, host }: Answered): void {
+  answered({ route, request, status }: Answered): void {
     if (this.audit === undefined || !isChange(route) || route.isPublic === true) return;
     const { pathname, search } = new URL(request.url);
     // A name that was refused is none.
     const name = status === 401 ? null : this.identity.name;
     this.audit({
       principal: `User:${name ?? 'ANONYMOUS'}`,
-      host,
+      host: Caller.current?.address ?? null,
       operation: route.method,
       resource: 'HTTP',
-      name: `${pathname}${search}`,
-      allowed: status !== 401 && status !== 403,
+      name: `${pathname}${search}`.slice(0, maxAuditedPathLength),
+      allowed: status !== 401 && status !== 403 && Caller.current?.isDenied !== true,
       status,
     });
   }

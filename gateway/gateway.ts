@@ -5,7 +5,8 @@ import type { ConnectSettings } from '../client/settings.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { type AccessSettings, accessSettings } from './access-settings.ts';
-import { CallerClients, type CallerSettings } from './caller-clients.ts';
+import { CallerClients } from './caller-clients.ts';
+import type { CallerSettings } from './caller-connections.ts';
 import { TopicHistory } from './console/history/topic-history.ts';
 import { TopicSampler } from './console/history/topic-sampler.ts';
 import { builtConsole, pageRoutes } from './console/pages.ts';
@@ -25,6 +26,7 @@ import { registryRoutes } from './registry/routes.ts';
 import { KafkaSchemaLog, type SchemaTopic } from './registry/schema-log.ts';
 import { RegistryState } from './registry/state.ts';
 import { TopicAccess } from './registry/topic-access.ts';
+import { registryWarnings } from './registry/warnings.ts';
 import { refusalOf, refusalOfV3 } from './rest/errors.ts';
 import { routesV2, routesV3 } from './rest/routes.ts';
 import { Consumers } from './rest/v2/consumers.ts';
@@ -62,7 +64,7 @@ export interface GatewayOptions {
 
 /**
  * HTTP for a Kafka cluster: the schema registry, the REST proxy and the web console. The gateway is a client of the
- * public protocol, so it works with any Kafka cluster. It connects with the first request.
+ * public protocol, so it works with any Kafka cluster.
  */
 export class Gateway implements AsyncDisposable {
   readonly #options: GatewayOptions;
@@ -79,6 +81,7 @@ export class Gateway implements AsyncDisposable {
   readonly #history = new TopicHistory();
   #sampler: TopicSampler | undefined;
   #client: Promise<Client> | null = null;
+  #isClosed = false;
 
   private constructor(options: GatewayOptions) {
     const { logger, schemas, schemaIds } = options;
@@ -88,7 +91,7 @@ export class Gateway implements AsyncDisposable {
     this.#options = options;
     this.#callers = new CallerClients(options.callers);
     const { access = accessSettings(() => null), audit } = options;
-    this.#door = new GatewayDoor({ callers: this.#callers, access, audit });
+    this.#door = new GatewayDoor({ callers: this.#callers, access, audit, logger });
     this.#access = new TopicAccess(schemas.name);
     this.#schemaLog = new KafkaSchemaLog({
       client: () => this.#connected(),
@@ -104,6 +107,7 @@ export class Gateway implements AsyncDisposable {
     this.#registry = new Registry(state, this.#schemaLog, (task) => this.#schemaProcesses.run(task));
     this.#rest = {
       client: () => this.#callers.client(),
+      lastingClient: () => this.#callers.lastingClient(),
       producer: () => this.#callers.producer(),
       payloads: new Payloads(() => this.#whole()),
     };
@@ -125,7 +129,10 @@ export class Gateway implements AsyncDisposable {
       const settings = { ...(hosts && { hosts }), certificates, failed };
       for (const listener of options.listeners) gateway.#services.push(await listen(listener, answer, settings));
       gateway.#publisher?.follow(gateway.#schemaLog, gateway.#registry.state);
-      if (options.listeners.length > 0) gateway.#sample();
+      if (options.listeners.length > 0) {
+        gateway.#sample();
+        void gateway.#warnOfSchemas();
+      }
       return gateway;
     } catch (error) {
       await gateway[Symbol.asyncDispose]();
@@ -138,6 +145,7 @@ export class Gateway implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
     const published = this.#publisher?.[Symbol.asyncDispose]();
     const sampled = this.#sampler?.[Symbol.asyncDispose]();
     await Promise.all(this.#services.map((service) => service[Symbol.asyncDispose]()));
@@ -147,6 +155,19 @@ export class Gateway implements AsyncDisposable {
     const client = await this.#client?.catch(() => null);
     await client?.close();
     await Promise.all([published, sampled]);
+  }
+
+  /** Logs at startup what `millrace status` says about the schemas. */
+  async #warnOfSchemas(): Promise<void> {
+    const { logger, schemas } = this.#options;
+    try {
+      for (const { what, advice } of await registryWarnings(await this.#connected(), schemas.name))
+        logger.warn({ topic: schemas.name }, `${what} ${advice}`);
+    } catch (error) {
+      // A cluster that does not respond yet is reported with the first request.
+      const level = this.#isClosed || error instanceof NoAnswer ? 'debug' : 'warn';
+      logger[level]({ err: error }, 'the schema topic could not be checked');
+    }
   }
 
   #sample(): void {
@@ -179,9 +200,17 @@ export class Gateway implements AsyncDisposable {
   }
 
   #console(): ConsoleServices {
-    const { version, traffic = [] } = this.#options;
+    const { version, traffic = [], schemas } = this.#options;
     const { client, payloads } = this.#rest;
-    return { client, payloads, version, traffic, history: this.#history, caller: () => this.#caller() };
+    return {
+      client,
+      payloads,
+      version,
+      traffic,
+      schemasTopic: schemas.name,
+      history: this.#history,
+      caller: () => this.#caller(),
+    };
   }
 
   #caller(): CurrentCaller {

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { decodeJwt, errors } from 'jose';
 
 /** A caller as the brokers know it, after they have accepted its log-in. */
@@ -38,11 +39,24 @@ export function identityIn(header: string, claims: TokenClaims): Identity {
   if (credentials === null) return anonymous;
   if (credentials.kind === 'basic') return { name: nameAndPassword(credentials.content).name, groups: [] };
   const payload = payloadOf(credentials.content);
-  const [name, groups] = [payload[claims.name], payload[claims.groups]];
+  const [name, groups] = [payload[claims.name], claimAt(payload, claims.groups)];
   return {
     name: typeof name === 'string' ? name.trim() : null,
     groups: [groups].flat().filter((each) => typeof each === 'string'),
   };
+}
+
+/** The same for all credentials of a user. A token without a name stands only for itself. */
+export function userKey(header: string, claims: TokenClaims): string {
+  const { name } = identityIn(header, claims);
+  return name === null ? createHash('sha256').update(header).digest('hex') : `${credentialsIn(header)?.kind} ${name}`;
+}
+
+/** A claim by its name, or a nested one by a path with dots, such as Keycloak's `realm_access.roles`. */
+function claimAt(payload: Readonly<Record<string, unknown>>, name: string): unknown {
+  if (Object.hasOwn(payload, name)) return payload[name];
+  const inner = (value: unknown, key: string): unknown => (value as Record<string, unknown> | null | undefined)?.[key];
+  return name.split('.').reduce(inner, payload);
 }
 
 function payloadOf(token: string): Readonly<Record<string, unknown>> {

@@ -4,19 +4,23 @@ import { digests } from '../engine/io/digests.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../engine/metadata/config/resolve.ts';
-import { httpListener, listenerValues, protocolOf, usesSasl, usesTls } from '../engine/security/protocols.ts';
+import { forwardedAddressField } from '../engine/security/forwarded-address.ts';
+import { httpListener, listenerValues, protocolOf, usesTls } from '../engine/security/protocols.ts';
 import { nodeClients } from '../engine/security/sasl/node-clients.ts';
 import { textsOf, tlsSettings } from '../engine/security/tls-settings.ts';
 import type { GatewayPeer, GatewayTask } from '../engine/threads/gateway-task.ts';
 import { type AccessSettings, accessSettings } from '../gateway/access-settings.ts';
-import type { CallerSettings } from '../gateway/caller-clients.ts';
+import type { CallerSettings } from '../gateway/caller-connections.ts';
 import { type CertificateSource, certificateSource } from '../gateway/http/certificates.ts';
+
+const onlyCertificates =
+  'the listeners of this broker require client certificates, which the gateway cannot present for its callers: add a SASL listener that requires none';
 
 /**
  * How a node's gateway connects to the node, in the node's own name and in the names of its callers, and how callers
  * reach the gateway.
  */
-export function gatewayConnections({ properties, ofBrokers, ofCallers }: GatewayTask): {
+export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnationId }: GatewayTask): {
   cluster: ConnectSettings;
   callers: CallerSettings;
   access: AccessSettings;
@@ -25,16 +29,21 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers }: Gateway
   const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
   const { protocolMap } = config.fixed;
   const logIn = nodeClients({ config, listenerName: ofBrokers.listener, digests, fetchToken });
-  const asksNames = usesSasl(protocolOf(protocolMap, ofCallers.listener));
-  const enabled = listenerValues(config, ofCallers.listener).list('sasl.enabled.mechanisms');
   const settings = ({ listener, address }: GatewayPeer, isCaller: boolean): ConnectSettings => ({
     bootstrap: address,
     clientId: 'millrace-gateway',
     ...(usesTls(protocolOf(protocolMap, listener)) && { tls: () => certificates(config, listener, isCaller) }),
   });
+  const [first, ...otherListeners] = ofCallers.map((peer) => ({
+    ...settings(peer, true),
+    mechanisms: peer.mechanisms,
+  }));
+  const forward = (address: string) =>
+    forwardedAddressField(digests, { id: config.fixed.nodeId, incarnationId }, address);
   return {
     cluster: { ...settings(ofBrokers, false), ...(logIn && { logIn }) },
-    callers: { ...settings(ofCallers, true), mechanisms: asksNames ? enabled : [] },
+    callers:
+      first === undefined ? { mechanisms: [], refusal: onlyCertificates } : { ...first, otherListeners, forward },
     access: accessSettings((key) => config.values.textOrNull(key)),
     certificates: ownCertificates(config),
   };

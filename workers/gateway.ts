@@ -15,8 +15,11 @@ const report = (message: HttpReport): void => port.postMessage(message);
 const failed = (fields: object, message: string): void =>
   report({ kind: 'failed', message: `${message} ${JSON.stringify(fields, withReasons)}` });
 
+const warn = (fields: object, message: string): void =>
+  report({ kind: 'warning', message, reason: JSON.stringify(fields, withReasons) });
+
 // The coordinator writes the log.
-const logger = { debug: () => undefined, info: () => undefined, warn: failed, error: failed };
+const logger = { debug: () => undefined, info: () => undefined, warn, error: failed };
 
 try {
   const connections = gatewayConnections(task);

@@ -3,6 +3,7 @@ import { parseAddresses } from '../../client/addresses.ts';
 import { connect } from '../../client/client.ts';
 import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import type { ConnectSettings } from '../../client/settings.ts';
+import { isLoopback } from '../../engine/base/host-address.ts';
 import type { Logger } from '../../engine/base/logger.ts';
 import { millraceVersion } from '../../engine/coordinator/version.ts';
 import { jsonLogs } from '../../engine/io/json-log.ts';
@@ -23,6 +24,7 @@ interface GatewayCommandOptions extends CommonOptions {
   readonly listen: string;
   readonly schemasTopic: string;
   readonly allowedHosts?: string;
+  readonly allowAnonymous?: true;
 }
 
 export function addGateway(program: Command, context: Context): void {
@@ -37,6 +39,7 @@ export function addGateway(program: Command, context: Context): void {
     )
     .option('--schemas-topic <name>', 'the topic that holds the schemas', '_schemas')
     .option('--allowed-hosts <names>', 'host names of a proxy in front, several separated by commas')
+    .option('--allow-anonymous', 'let other machines use the client certificate of --command-config without a login')
     .action(async (_options: object, command: Command) => {
       context.status = await serve(command.optsWithGlobals<GatewayCommandOptions>(), context);
     });
@@ -57,12 +60,20 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   const access = accessSettings((key) => properties.get(key) ?? null);
   const logger = loggerTo(context);
   const settings = { clientId: 'millrace-gateway', ...clientSettings(properties), bootstrap: bootstrapServer };
+  const mechanisms = mechanismsOf(properties);
+  const allowed = namesIn(`${allowedHosts},${properties.get('millrace.http.allowed.hosts') ?? ''}`);
+  const hasCertificate =
+    settings.tls !== undefined && ['ssl.keystore.location', 'ssl.keystore.key'].some((key) => properties.has(key));
+  const lendsCertificate = hasCertificate && mechanisms.length === 0;
+  const isAllowed =
+    options.allowAnonymous ?? /^true$/i.test(properties.get('millrace.http.allow.anonymous')?.trim() ?? '');
+  if (mechanisms.length === 0) checkAnonymous(listeners, { lendsCertificate, isAllowed }, logger);
   try {
     await using gateway = await Gateway.start({
       cluster: settings,
-      callers: { ...settings, logIn: undefined, mechanisms: mechanismsOf(properties) },
+      callers: { ...settings, logIn: undefined, mechanisms },
       listeners,
-      hosts: { allowed: namesIn(allowedHosts), isOpen: false },
+      hosts: { allowed, isOpen: lendsCertificate },
       schemas: { name: schemasTopic, replicationFactor: 3 },
       version: millraceVersion(),
       logger,
@@ -82,6 +93,23 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   return 0;
 }
 
+/** Callers that do not authenticate act with the gateway's certificate, if it has one. Throws CommandError. */
+function checkAnonymous(
+  listeners: ReturnType<typeof listenersOf>,
+  { lendsCertificate, isAllowed }: { readonly lendsCertificate: boolean; readonly isAllowed: boolean },
+  logger: Logger,
+): void {
+  const rights = lendsCertificate ? "the rights of the gateway's client certificate" : 'the rights of User:ANONYMOUS';
+  const open = listeners.find(({ host }) => !isLoopback(host));
+  if (open !== undefined && lendsCertificate && !isAllowed) {
+    throw new CommandError(
+      `--listen has ${httpAddress(open, open.port)}, where other machines would get ${rights} without a login. Connect to a SASL listener, so that callers authenticate, or allow this with --allow-anonymous or millrace.http.allow.anonymous=true in --command-config`,
+    );
+  }
+  if (open !== undefined || lendsCertificate)
+    logger.warn({}, `callers do not authenticate: everybody who reaches the gateway has ${rights}`);
+}
+
 /** Those that the gateway shows to its callers. The keys without a listener's name are for its connections to brokers. */
 async function certificatesIn(properties: ReadonlyMap<string, string>): Promise<CertificateSource> {
   const { certificateSource } = await import('../../gateway/http/certificates.ts');
@@ -93,7 +121,7 @@ async function certificatesIn(properties: ReadonlyMap<string, string>): Promise<
 }
 
 function namesIn(list: string): string[] {
-  return list.split(',').flatMap((name) => name.trim() || []);
+  return list.split(',').flatMap((name) => name.trim().toLowerCase() || []);
 }
 
 /** The gateway finds brokers whenever they come, but a wrong address should not stay unnoticed. Throws CommandError. */

@@ -60,7 +60,7 @@ export class BrokerSide {
   private checkpoints: LogCheckpoints | undefined;
   private columns: SharedMetadata | undefined;
   private assignments: DirectoryAssignments | undefined;
-  private readonly incarnationId: Uuid;
+  readonly incarnationId: Uuid;
   /** Log directories of this broker's last process, as it registered them. */
   private formerDirectories: readonly DirectoryId[] = [];
   private isPublishing = false;

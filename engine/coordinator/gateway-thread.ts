@@ -3,8 +3,9 @@ import { SchemaIds } from '../base/schema-ids.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import type { ConfiguredHttpListener } from '../metadata/config/http-listeners.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
-import { usesSasl } from '../security/protocols.ts';
-import type { GatewayPeer, GatewayTask } from '../threads/gateway-task.ts';
+import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
+import { listenerValues, usesSasl, usesTls } from '../security/protocols.ts';
+import type { CallerPeer, GatewayPeer, GatewayTask } from '../threads/gateway-task.ts';
 import { HttpThread } from './http-thread.ts';
 import type { NodeOptions } from './node-options.ts';
 import type { ShardFailures } from './shard-failures.ts';
@@ -19,6 +20,7 @@ type GatewayOptions = Pick<NodeOptions, 'config' | 'properties' | 'gatewayEntry'
 export function gatewayThread(
   options: GatewayOptions,
   { metrics: threads, schemaIds }: Pick<ShardFailures, 'metrics' | 'schemaIds'>,
+  incarnationId: () => string,
 ): HttpThread | undefined {
   const { config, properties, gatewayEntry: entry, logger } = options;
   const { gatewayListeners: listeners, brokerListeners } = config;
@@ -27,7 +29,8 @@ export function gatewayThread(
   const task = (served: readonly ConfiguredHttpListener[]): GatewayTask => ({
     properties,
     ofBrokers: peerOf(ofBrokers),
-    ofCallers: peerOf(listenerForCallers(config) ?? ofBrokers),
+    ofCallers: listenersForCallers(config),
+    incarnationId: incarnationId(),
     listeners: served.map(({ isDefault: _, ...listener }) => listener),
     hosts: {
       allowed: allowedHosts(config),
@@ -59,10 +62,27 @@ export function allowedHosts({ values }: BrokerConfig): string[] {
   return values.list('millrace.http.allowed.hosts').map((host) => host.toLowerCase());
 }
 
-/** A listener where clients log in, if there is one. Callers of the gateway then log in, too. */
-function listenerForCallers({ brokerListeners }: BrokerConfig): ConfiguredEndpoint | undefined {
-  const withNames = brokerListeners.find(({ securityProtocol }) => usesSasl(securityProtocol));
-  return withNames ?? brokerListeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+/**
+ * The SASL listeners, if there are any, so that callers of the gateway authenticate too; otherwise one open listener.
+ * Callers have no certificates.
+ */
+export function listenersForCallers(config: BrokerConfig): CallerPeer[] {
+  const effective = resolveBroker(config, noDynamicConfigs);
+  const withSasl = config.brokerListeners.filter(({ securityProtocol }) => usesSasl(securityProtocol));
+  const needsNoCertificate = ({ listener, securityProtocol }: ConfiguredEndpoint): boolean =>
+    !usesTls(securityProtocol) || listenerValues(effective, listener).text('ssl.client.auth') !== 'required';
+  if (withSasl.length === 0) {
+    const open = config.brokerListeners.filter(needsNoCertificate);
+    const chosen = open.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') ?? open[0];
+    return chosen === undefined ? [] : [{ ...peerOf(chosen), mechanisms: [] }];
+  }
+  return withSasl.filter(needsNoCertificate).flatMap((endpoint, index) => {
+    const enabled = listenerValues(effective, endpoint.listener).list('sasl.enabled.mechanisms');
+    // The gateway must not expose the brokers' passwords if people have a listener before theirs.
+    const isInternal = index > 0 && endpoint.listener === config.interBrokerListenerName;
+    const mechanisms = enabled.filter((each) => !isInternal || each === 'OAUTHBEARER');
+    return mechanisms.length === 0 ? [] : [{ ...peerOf(endpoint), mechanisms }];
+  });
 }
 
 function peerOf({ listener, host, port }: ConfiguredEndpoint): GatewayPeer {

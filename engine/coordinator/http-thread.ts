@@ -44,7 +44,7 @@ export class HttpThread {
     this.listeners = options.listeners;
   }
 
-  /** Resolves when the first thread listens, cannot listen, or has died. */
+  /** Resolves when the first thread listens, cannot listen, or has died; at once if there are no listeners. */
   get settled(): Promise<void> {
     return this.first.promise;
   }
@@ -56,6 +56,7 @@ export class HttpThread {
 
   private startWhenNeeded(): void {
     this.listeners = [];
+    this.first.resolve();
     this.options.whenNeeded?.().then(() => {
       if (!this.isClosing) this.run();
     });

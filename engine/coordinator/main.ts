@@ -94,6 +94,8 @@ export async function main(options: MainOptions): Promise<void> {
   options.signals.handOver(stopOnce(node, logger));
   logStart(node, config, nativesOf(options), logger);
   const startMs = Math.round(performance.timeOrigin + performance.now() - startedAt);
+  // Such a script may also use the HTTP ports at once.
+  await node.httpSettled();
   const served = config.isBroker ? config.brokerListeners : config.controllerListeners;
   logger.info({ nodeId: config.nodeId, startMs }, `serving on ${shownListeners(served)}`);
   if (options.settings.isJson) await printStart(node, config, logger);

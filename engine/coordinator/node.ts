@@ -59,7 +59,7 @@ export class Node {
       stuckAfterMs: config.values.number('broker.session.timeout.ms') / 2,
       config: config.values,
     });
-    this.gateway = gatewayThread(options, this.failures);
+    this.gateway = gatewayThread(options, this.failures, () => this.broker!.incarnationId);
     this.observer = new NodeObserver({ config, logger, metricsEntry, shards: this.shards, failures: this.failures });
     const { clientLog } = this.failures;
     this.stores = new TlsStores({
@@ -138,6 +138,11 @@ export class Node {
     const noRows = new SharedMetadataWriter();
     observer.serve(metadata.clusterId, directories, () => this.broker?.describe() ?? noRows.describe());
     this.gateway?.start();
+  }
+
+  /** Resolves when the HTTP ports of a started node are open, or cannot be opened. */
+  async httpSettled(): Promise<void> {
+    await Promise.all([this.observer.settled, this.gateway?.settled]);
   }
 
   /** The thread waits until the shards have found their logs. */

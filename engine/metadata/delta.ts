@@ -102,6 +102,8 @@ export interface ClusterView {
 export interface BrokerView {
   readonly id: NodeId;
   readonly epoch: Offset;
+  /** Never sent to clients: the broker's gateway signs the addresses of its callers with it. */
+  readonly incarnationId?: string;
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;

@@ -1,4 +1,5 @@
 import { Hono } from 'hono';
+import { plainAddress } from '../../engine/base/host-address.ts';
 import { Caller } from './caller.ts';
 import { BodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';
@@ -21,6 +22,8 @@ export interface Door {
   authorizationOf(request: Request): Promise<string | null>;
   /** Rejects with an HttpError if the current caller may not use the route. */
   admit(route: Route): Promise<void>;
+  /** The same again, while a response is streamed. */
+  readmit(route: Route, request: Request): Promise<void>;
   /** How a caller without a log-in learns the way to log in (`WWW-Authenticate`). */
   challenge(request: Request): string;
   /** Called in the name of the caller, after each request. */
@@ -31,8 +34,6 @@ export interface Answered {
   readonly route: Route;
   readonly request: Request;
   readonly status: number;
-  /** The caller's address; null if it has left. */
-  readonly host: string | null;
 }
 
 export interface ApplicationOptions {
@@ -56,11 +57,14 @@ export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed
   for (const { routes, contentType, refusalOf } of groups) {
     for (const route of routes) {
       application.on(route.method, route.path, async ({ req, env }) => {
-        const caller = new Caller(await door.authorizationOf(req.raw));
+        const address = env.incoming?.socket?.remoteAddress;
+        const caller = new Caller(
+          await door.authorizationOf(req.raw),
+          address === undefined ? null : plainAddress(address),
+        );
         const told = (response: Response): Response => {
           const { status } = response;
-          const host = env.incoming?.socket?.remoteAddress ?? null;
-          caller.run(() => door.answered({ route, request: req.raw, status, host }));
+          caller.run(() => door.answered({ route, request: req.raw, status }));
           return response;
         };
         const refused = (error: unknown): unknown => refusalOf?.(error) ?? error;
@@ -83,7 +87,8 @@ export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed
             const ended = (error: unknown): void => {
               if (!(refused(error) instanceof HttpError)) failed(error);
             };
-            return told(new Response(streamOf(answer.body, caller, ended), answer));
+            const parts = whileAdmitted(answer.body, () => door.readmit(route, req.raw));
+            return told(new Response(streamOf(parts, caller, ended), answer));
           }
           caller.answered();
           return told(responseOf(answer, contentType, req.raw.headers.get('accept-encoding')));
@@ -103,9 +108,13 @@ export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed
 export const openDoor: Door = {
   authorizationOf: async ({ headers }) => headers.get('authorization'),
   admit: async () => undefined,
+  readmit: async () => undefined,
   challenge: () => 'Basic realm="Kafka"',
   answered: () => undefined,
 };
+
+/** A parsed value counts as this much of a body, until its request is answered. */
+const valueBytes = 48;
 
 /** So many of the longest ones may arrive at the same time. */
 const mostBodies = 8;
@@ -122,15 +131,36 @@ function isStreamed(body: Reply['body']): body is AsyncGenerator<Uint8Array, voi
   return body !== null && typeof body === 'object' && Symbol.asyncIterator in body;
 }
 
+/** A stream may have many small parts, so its caller is checked at most this often. */
+const readmitMs = 250;
+
+type Parts = Pick<AsyncGenerator<Uint8Array, void, void>, 'next' | 'return'>;
+
+/** A stream can outlast its caller's password, token or session. It then ends before the next part is sent. */
+function whileAdmitted(parts: Parts, readmit: () => Promise<void>): Parts {
+  let admittedAtMs = performance.now();
+  return {
+    return: () => parts.return(),
+    next: async () => {
+      const part = await parts.next();
+      if (part.done === true || performance.now() - admittedAtMs < readmitMs) return part;
+      try {
+        await readmit();
+      } catch (error) {
+        await parts.return();
+        throw error;
+      }
+      admittedAtMs = performance.now();
+      return part;
+    },
+  };
+}
+
 /**
  * Makes each part when it is sent, in the name of the caller. An error ends the stream, because the status was already
  * sent.
  */
-function streamOf(
-  parts: AsyncGenerator<Uint8Array, void, void>,
-  caller: Caller,
-  failed: (error: unknown) => void,
-): ReadableStream<Uint8Array> {
+function streamOf(parts: Parts, caller: Caller, failed: (error: unknown) => void): ReadableStream<Uint8Array> {
   const next = async (): Promise<IteratorResult<Uint8Array, void>> => {
     try {
       return await parts.next();
@@ -192,7 +222,8 @@ function callOf({ request, bytes, part, hold, route, mostBodyBytes }: CallSource
   const { searchParams } = new URL(request.url);
   const readBody = async (): Promise<unknown> => {
     const text = await readText({ request, bytes, hold }, mostBodyBytes);
-    const value = text.trim() === '' ? undefined : readJsonText(text);
+    const value =
+      text.trim() === '' ? undefined : readJsonText(text, 'the body', { counted: (count) => hold(count * valueBytes) });
     if (route.body === undefined) return value;
     if (value === undefined && route.body.isOptional !== true)
       throw new HttpError(422, 'Payload error. The body is empty.');

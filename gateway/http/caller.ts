@@ -6,10 +6,22 @@ const current = new AsyncLocalStorage<Caller>();
 export class Caller {
   /** The `Authorization` header of the request. */
   readonly authorization: string | null;
+  /** The IP address that the request came from; null if the caller has disconnected. */
+  readonly address: string | null;
+  /** The same for all requests of an authenticated user, whatever the password or token; otherwise null. */
+  user: string | null = null;
+  /** Brokers have denied a part of the request, although its status may be 200. */
+  isDenied = false;
   readonly #used = new Map<object, () => void>();
 
-  constructor(authorization: string | null) {
+  constructor(authorization: string | null, address: string | null = null) {
     this.authorization = authorization;
+    this.address = address;
+  }
+
+  /** Whose share of the gateway's tables the request uses. One machine can have a whole /64 network of IPv6. */
+  get owner(): string {
+    return this.user ?? (this.address ?? '').split(':').slice(0, 4).join(':');
   }
 
   /** The caller of the current request. */

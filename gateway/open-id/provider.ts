@@ -1,5 +1,5 @@
 import { decodeJwt, errors } from 'jose';
-import type { Configuration } from 'openid-client';
+import type { ClientAuth, Configuration } from 'openid-client';
 import { HttpError } from '../http/http-error.ts';
 
 export interface OpenIdSettings {
@@ -33,6 +33,8 @@ const usualLifeMs = 5 * 60_000;
 /** The provider where people log in. Every function rejects with an HttpError if the provider does not do its part. */
 export class OpenIdProvider {
   private readonly settings: OpenIdSettings;
+  /** Whether the secret goes in the body instead of a Basic header; undefined until it was first sent. */
+  private isSecretInBody: boolean | undefined;
   private configuration: Promise<Configuration> | null = null;
 
   constructor(settings: OpenIdSettings) {
@@ -62,13 +64,22 @@ export class OpenIdProvider {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
     const configuration = await this.configured();
-    return tokensIn(await authorizationCodeGrant(configuration, answer, checks).catch(refused));
+    return tokensIn(await this.asClient(() => authorizationCodeGrant(configuration, answer, checks)));
   }
 
   async renewed(refreshToken: string): Promise<OpenIdTokens> {
     const { refreshTokenGrant } = await loadClient();
-    const answer = await refreshTokenGrant(await this.configured(), refreshToken).catch(refused);
+    const configuration = await this.configured();
+    const answer = await this.asClient(() => refreshTokenGrant(configuration, refreshToken));
     return tokensIn({ refresh_token: refreshToken, ...answer });
+  }
+
+  /** Does nothing if the provider has no revocation endpoint (RFC 7009). */
+  async revoke(refreshToken: string): Promise<void> {
+    const { tokenRevocation } = await loadClient();
+    const configuration = await this.configured();
+    if (configuration.serverMetadata().revocation_endpoint === undefined) return;
+    await this.asClient(() => tokenRevocation(configuration, refreshToken, { token_type_hint: 'refresh_token' }));
   }
 
   /** Where the browser also ends its session at the provider; null if the provider has no such page. */
@@ -77,6 +88,26 @@ export class OpenIdProvider {
     const configuration = await this.configured();
     if (configuration.serverMetadata().end_session_endpoint === undefined) return null;
     return buildEndSessionUrl(configuration, { post_logout_redirect_uri: returnTo.href });
+  }
+
+  /** Basic is the default (OpenID Connect Core, 9), unless the provider lists only the other method. */
+  private async secretAuth(secret: string): Promise<ClientAuth> {
+    const { ClientSecretBasic, ClientSecretPost } = await loadClient();
+    return (server, ...request) => {
+      this.isSecretInBody ??= server.token_endpoint_auth_methods_supported?.includes('client_secret_basic') === false;
+      return (this.isSecretInBody ? ClientSecretPost : ClientSecretBasic)(secret)(server, ...request);
+    };
+  }
+
+  /** A provider may register each client for one of the two methods, so the other one is tried after a refusal. */
+  private async asClient<Answer>(request: () => Promise<Answer>): Promise<Answer> {
+    try {
+      return await request();
+    } catch (error) {
+      if (this.isSecretInBody === undefined || !isClientRefused(error)) return refused(error as Error);
+      this.isSecretInBody = !this.isSecretInBody;
+      return request().catch(refused);
+    }
   }
 
   /** The provider describes itself once. After a failure the next caller asks again. */
@@ -89,10 +120,10 @@ export class OpenIdProvider {
   }
 
   private async discover(): Promise<Configuration> {
-    const { allowInsecureRequests, ClientSecretPost, discovery, None } = await loadClient();
+    const { allowInsecureRequests, discovery, None } = await loadClient();
     const { issuer, clientId, clientSecret } = this.settings;
     const url = new URL(issuer);
-    return discovery(url, clientId, {}, clientSecret === null ? None() : ClientSecretPost(clientSecret), {
+    return discovery(url, clientId, {}, clientSecret === null ? None() : await this.secretAuth(clientSecret), {
       timeout: answerSeconds,
       ...(url.protocol === 'http:' && { execute: [allowInsecureRequests] }),
     });
@@ -101,6 +132,11 @@ export class OpenIdProvider {
 
 /** Loaded with the first log-in, because most gateways have none. */
 const loadClient = (): Promise<typeof import('openid-client')> => import('openid-client');
+
+function isClientRefused(error: unknown): boolean {
+  const { error: code, status } = error as { error?: string; status?: number };
+  return code === 'invalid_client' || code === 'unauthorized_client' || status === 401;
+}
 
 function refused(error: Error & { cause?: unknown; error?: string; error_description?: string }): never {
   const cause = error.cause instanceof Error ? `: ${error.cause.message}` : '';

@@ -1,4 +1,7 @@
+import { Caller } from '../http/caller.ts';
+import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
+import { withFailurePage } from './failure-page.ts';
 import type { OpenIdProvider } from './provider.ts';
 import type { OpenIdSessions } from './sessions.ts';
 
@@ -6,16 +9,22 @@ const logInPath = '/log-in';
 const returnPath = '/log-in/done';
 const sessionCookie = 'millrace_session';
 const stateCookie = 'millrace_log_in';
+/** The page is kept for each login under way. */
+const maxNextLength = 2000;
 
 export interface OpenIdServices {
   readonly provider: Pick<OpenIdProvider, 'logOutPage'>;
   readonly sessions: OpenIdSessions;
   /** Where browsers reach the console, if a proxy in front changes the address; otherwise null. */
   readonly publicUrl: string | null;
+  /** Rejects with an HttpError if brokers do not accept the token. */
+  readonly checkToken: (token: string) => Promise<void>;
+  /** Gets the reason if the provider does not revoke a token. */
+  readonly notRevoked: (error: HttpError) => void;
 }
 
 /** Sends browsers to the provider and takes them back. */
-export function openIdRoutes({ provider, sessions, publicUrl }: OpenIdServices): Route[] {
+export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRevoked }: OpenIdServices): Route[] {
   const addressOf = (call: Call, path: string): URL => new URL(path, publicUrl ?? call.request.url);
   return [
     {
@@ -24,22 +33,26 @@ export function openIdRoutes({ provider, sessions, publicUrl }: OpenIdServices):
       isPublic: true,
       summary: 'Sends a browser to the OpenID provider, and later to the page `next`',
       query: { next: 'string' },
-      handle: async (call) => {
+      handle: withFailurePage(async (call) => {
         const returnTo = addressOf(call, returnPath);
-        const { state, page } = await sessions.begin(ownPage(call.text('next') ?? '/', returnTo), returnTo);
+        const { state, page } = await sessions.begin(
+          ownPage(call.text('next') ?? '/', returnTo),
+          returnTo,
+          Caller.current!.owner,
+        );
         return movedTo(page.href, cookie(stateCookie, state, returnTo));
-      },
+      }),
     },
     {
       method: 'GET',
       path: returnPath,
       isPublic: true,
       summary: 'Where the OpenID provider sends browsers back',
-      handle: async (call) => {
+      handle: withFailurePage(async (call) => {
         const { searchParams } = new URL(call.request.url);
-        const { session, next } = await sessions.finish(searchParams, cookieOf(call.request, stateCookie));
+        const { session, next } = await sessions.finish(searchParams, cookieOf(call.request, stateCookie), checkToken);
         return movedTo(next, cookie(sessionCookie, session, addressOf(call, '/')));
-      },
+      }),
     },
     {
       method: 'POST',
@@ -47,7 +60,11 @@ export function openIdRoutes({ provider, sessions, publicUrl }: OpenIdServices):
       isPublic: true,
       summary: 'Ends the session of a browser; `url` is the page that ends it at the OpenID provider, too',
       handle: async (call) => {
-        const hadSession = sessions.end(cookieOf(call.request, sessionCookie) ?? '');
+        const hadSession = await sessions.end(cookieOf(call.request, sessionCookie) ?? '').catch((error: unknown) => {
+          if (!(error instanceof HttpError)) throw error;
+          notRevoked(error);
+          return true;
+        });
         const page = hadSession ? await provider.logOutPage(addressOf(call, '/')) : null;
         return { url: page?.href ?? null };
       },
@@ -64,7 +81,9 @@ export async function authorizationOfSession(request: Request, sessions: OpenIdS
 /** A page of this console, whatever a link asks for. */
 function ownPage(next: string, base: URL): string {
   const page = URL.parse(next, base.href);
-  return page?.origin === base.origin ? `${page.pathname}${page.search}${page.hash}` : '/';
+  const path = page?.origin === base.origin ? `${page.pathname}${page.search}${page.hash}` : '/';
+  // A normalized path can begin with two slashes, which browsers take for a host (RFC 9700, 4.11).
+  return /^\/(?![/\\])/.test(path) && path.length <= maxNextLength ? path : '/';
 }
 
 function movedTo(address: string, setCookie: string): Reply {

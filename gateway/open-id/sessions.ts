@@ -1,14 +1,19 @@
 import { randomBytes } from 'node:crypto';
+import { evictFromLargestOwner } from '../http/fair-share.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { LogInChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
 
 interface LogIn extends LogInChecks {
+  /** The address that began it. */
+  readonly owner: string;
   readonly next: string;
   readonly returnTo: URL;
   readonly beganAtMs: number;
 }
 
 interface Session {
+  /** The user. */
+  readonly owner: string;
   tokens: OpenIdTokens;
   renewal: Promise<void> | null;
   usedAtMs: number;
@@ -21,19 +26,21 @@ const idleMs = 12 * 3_600_000;
 /** A token is renewed so long before it ends. */
 const renewalMs = 30_000;
 
-type Provider = Pick<OpenIdProvider, 'newChecks' | 'logInPage' | 'tokensFor' | 'renewed'>;
+type Provider = Pick<OpenIdProvider, 'newChecks' | 'logInPage' | 'tokensFor' | 'renewed' | 'revoke'>;
 
 /**
  * Browsers that log in at an OpenID provider. Tokens stay in the gateway, and the browser gets a random name for its
- * session. All lists are bounded, and the oldest entry goes first.
+ * session. All lists are bounded, and the address or user with the most entries loses its oldest one.
  */
 export class OpenIdSessions {
   private readonly provider: Provider;
   private readonly now: () => number;
+  private readonly userOf: (token: string) => string;
   private readonly logIns = new Map<string, LogIn>();
   private readonly sessions = new Map<string, Session>();
 
-  constructor(provider: Provider, now: () => number = Date.now) {
+  constructor(provider: Provider, now: () => number = Date.now, userOf: (token: string) => string = () => '') {
+    this.userOf = userOf;
     this.provider = provider;
     this.now = now;
   }
@@ -41,12 +48,13 @@ export class OpenIdSessions {
   /**
    * @param next the page of the console that the browser wants, as a path.
    * @param returnTo the address to which the provider sends the browser.
+   * @param owner the browser's address.
    */
-  async begin(next: string, returnTo: URL): Promise<{ readonly state: string; readonly page: URL }> {
+  async begin(next: string, returnTo: URL, owner = ''): Promise<{ readonly state: string; readonly page: URL }> {
     const checks = await this.provider.newChecks();
     const page = await this.provider.logInPage(checks, returnTo);
-    this.logIns.set(checks.state, { ...checks, next, returnTo, beganAtMs: this.now() });
-    dropOldest(this.logIns, mostLogIns);
+    this.logIns.set(checks.state, { ...checks, owner, next, returnTo, beganAtMs: this.now() });
+    evictFromLargestOwner(this.logIns, mostLogIns);
     return { state: checks.state, page };
   }
 
@@ -55,8 +63,13 @@ export class OpenIdSessions {
    *
    * @param answer the parameters with which the browser came back.
    * @param state the state that this browser was sent away with.
+   * @param check rejects for a token that must not get a session.
    */
-  async finish(answer: URLSearchParams, state: string | undefined): Promise<{ session: string; next: string }> {
+  async finish(
+    answer: URLSearchParams,
+    state: string | undefined,
+    check?: (token: string) => Promise<void>,
+  ): Promise<{ session: string; next: string }> {
     const logIn = this.logIns.get(answer.get('state') ?? '');
     if (logIn === undefined || logIn.state !== state || this.now() - logIn.beganAtMs > logInMs)
       throw new HttpError(400, 'this log-in has ended, or began in another browser: open the console again');
@@ -64,9 +77,10 @@ export class OpenIdSessions {
     const address = new URL(logIn.returnTo);
     address.search = answer.toString();
     const tokens = await this.provider.tokensFor(address, logIn);
+    await check?.(tokens.token);
     const session = randomBytes(32).toString('base64url');
-    this.sessions.set(session, { tokens, renewal: null, usedAtMs: this.now() });
-    dropOldest(this.sessions, mostSessions);
+    this.sessions.set(session, { owner: this.userOf(tokens.token), tokens, renewal: null, usedAtMs: this.now() });
+    evictFromLargestOwner(this.sessions, mostSessions);
     return { session, next: logIn.next };
   }
 
@@ -84,9 +98,14 @@ export class OpenIdSessions {
     return this.now() < session.tokens.endsAtMs ? session.tokens.token : this.ended(name);
   }
 
-  /** Returns whether there was such a session. */
-  end(name: string): boolean {
-    return this.sessions.delete(name);
+  /** Returns whether there was such a session. Rejects if the provider does not revoke its token; it has ended anyway. */
+  async end(name: string): Promise<boolean> {
+    const session = this.sessions.get(name);
+    if (session === undefined) return false;
+    this.sessions.delete(name);
+    await session.renewal;
+    if (session.tokens.refreshToken !== null) await this.provider.revoke(session.tokens.refreshToken);
+    return true;
   }
 
   private ended(name: string): null {
@@ -112,12 +131,5 @@ export class OpenIdSessions {
         session.renewal = null;
       });
     await session.renewal;
-  }
-}
-
-function dropOldest(entries: Map<string, unknown>, most: number): void {
-  for (const name of entries.keys()) {
-    if (entries.size <= most) return;
-    entries.delete(name);
   }
 }

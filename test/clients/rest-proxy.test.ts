@@ -345,6 +345,11 @@ test('the client of a caller stays open until the caller has its answer, and is 
 function askerOf(client: Client, routesOf: (services: RestServices) => Route[]) {
   const services: RestServices = {
     client: async () => client,
+    lastingClient: async () => ({
+      client: await connect({ bootstrap: broker.address }),
+      address: null,
+      renew: () => undefined,
+    }),
     producer: () => assert.fail('nothing is written'),
     payloads: new Payloads(() => assert.fail('no value has a schema')),
   };

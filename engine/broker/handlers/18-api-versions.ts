@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
+import type { Digests } from '../../base/digests.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -11,6 +12,7 @@ import {
 import type { ApiVersionsRequest } from '../../protocol/generated/api-versions-request.js';
 import type { ApiVersionsResponse } from '../../protocol/generated/api-versions-response.js';
 import type { Init } from '../../protocol/types.ts';
+import { readForwardedAddress } from '../../security/forwarded-address.ts';
 import { decoded, type Handle, type HandlerFactory } from '../api.ts';
 import type { Request } from '../request.ts';
 
@@ -27,8 +29,10 @@ const addresseeSince = 5;
 /** What ApiVersions tells about the cluster, from the services of a listener. */
 type ClusterOf<Services> = (services: Services) => ClusterView;
 
+/** With `digestsOf`, the gateways of brokers can name the addresses of their callers. */
 export function apiVersions<Services extends { readonly nodeId: NodeId }>(
   clusterOf: ClusterOf<Services>,
+  digestsOf?: (services: Services) => Digests,
 ): HandlerFactory<Services> {
   return (api, listener) => {
     const { services, answers, apis } = listener;
@@ -42,7 +46,19 @@ export function apiVersions<Services extends { readonly nodeId: NodeId }>(
       if (logIn?.isRunning === true && !isAuthenticated) {
         const answer = (): void => respond({ errorCode: errorCode.ILLEGAL_SASL_STATE });
         logIn.interrupt(api.name, context.exchange, answer);
-      } else respond(answerOf(request, context, clusterOf(services), services.nodeId, apis));
+        return;
+      }
+      const cluster = clusterOf(services);
+      const fields = request.unknownTaggedFields;
+      const host =
+        digestsOf && fields.length > 0 ? readForwardedAddress(digestsOf(services), cluster.brokers, fields) : undefined;
+      if (host === null) {
+        // The gateway's broker may have registered a moment ago. The gateway then connects again.
+        context.exchange.abort('no broker has signed the forwarded address');
+        return;
+      }
+      if (host !== undefined) context.peer.identity = { ...context.peer.identity, host };
+      respond(answerOf(request, context, cluster, services.nodeId, apis));
     };
     return {
       ...decoded(handle)(api, listener),

@@ -194,7 +194,14 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
     authorise: checkedBy(checkListGroups, needs('Describe', 'Group', 'unless Describe on Cluster is allowed')),
     handler: decoded(handleListGroups),
   },
-  { key: apiKey.ApiVersions, authorise: nothing, handler: apiVersions((services) => services.cluster()) },
+  {
+    key: apiKey.ApiVersions,
+    authorise: nothing,
+    handler: apiVersions(
+      (services) => services.cluster(),
+      (services) => services.tokens.digests,
+    ),
+  },
   { key: apiKey.SaslHandshake, authorise: nothing, handler: decoded(withServices(logIns, handleSaslHandshake)) },
   { key: apiKey.SaslAuthenticate, authorise: nothing, handler: decoded(withServices(logIns, handleSaslAuthenticate)) },
   { key: apiKey.CreateTopics, authorise: 'atController', handler: changeOfTopics },

@@ -6,6 +6,7 @@ export function clusterView(image: CommittedView, clusterId: string, kraftVersio
   const brokers = [...image.brokers.values()].map((broker) => ({
     id: broker.id,
     epoch: broker.epoch,
+    incarnationId: broker.incarnationId,
     rack: broker.rack,
     fenced: broker.fenced,
     inControlledShutdown: broker.inControlledShutdown,

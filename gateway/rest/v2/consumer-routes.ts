@@ -2,6 +2,7 @@ import type { TopicPartition } from '../../../client/cluster.ts';
 import { groupOffsets } from '../../../client/groups.ts';
 import type { ReadRecord } from '../../../client/read-records.ts';
 import { Breaks } from '../../http/breaks.ts';
+import { Caller } from '../../http/caller.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
@@ -9,8 +10,9 @@ import { listOf, object, optional, text, time, whole } from '../../http/shapes.t
 import type { Payloads } from '../../shared/payloads.ts';
 import { fromBytes } from '../embedded.ts';
 import { consumerSettings, mostWaitMs, newConsumer } from './consumer-settings.ts';
-import { Consumer, type Consumers, type ReadLimits, usualReadLimits } from './consumers.ts';
+import { type Consumer, type Consumers, type ReadLimits, usualReadLimits } from './consumers.ts';
 import { contentTypeOf, formatOf } from './content-type.ts';
+import { needGroupRead, needTopicRead } from './read-rights.ts';
 import { compileTopicPattern } from './topic-pattern.ts';
 import type { RestServices } from './topics.ts';
 
@@ -33,7 +35,12 @@ export function consumerRoutes(
   consumers: Consumers,
   limits: ReadLimits = usualReadLimits,
 ): Route[] {
-  const found: Find = async (call) => consumers.get(call.part('group'), call.part('instance'), await services.client());
+  const found: Find = async (call) => {
+    const consumer = consumers.get(call.part('group'), call.part('instance'), Caller.current!);
+    if (hasMoved(consumer)) await needGroupRead(await services.client(), consumer.settings.group);
+    consumer.connection.renew();
+    return consumer;
+  };
   return [
     withBody(optional(newConsumer), {
       method: 'POST',
@@ -41,7 +48,7 @@ export function consumerRoutes(
       summary: 'Creates a consumer, a member of the group. It ends when it is deleted, or not used for five minutes',
       handle: async (call) => {
         const settings = consumerSettings(call.part('group'), (await call.body()) ?? {});
-        consumers.add(new Consumer(await services.client(), settings));
+        await consumers.create(settings, Caller.current!, services.lastingClient);
         const url = new URL(call.request.url);
         return {
           instance_id: settings.name,
@@ -68,6 +75,11 @@ export function consumerRoutes(
     },
     ...offsetRoutes(services, found),
   ];
+}
+
+/** Whether the request comes from another address than the one by which brokers know the consumer. */
+function hasMoved({ connection: { address } }: Consumer): boolean {
+  return address !== null && address !== Caller.current?.address;
 }
 
 function subscriptionRoutes(found: Find): Route[] {
@@ -121,7 +133,7 @@ function subscriptionRoutes(found: Find): Route[] {
 }
 
 async function read(
-  { payloads }: RestServices,
+  services: RestServices,
   consumer: Consumer,
   call: Call,
   { mostBytes, mostRecords }: ReadLimits,
@@ -140,7 +152,16 @@ async function read(
   };
   const timeoutMs = limitOf('timeout', waitMs, mostWaitMs);
   const limits = { mostBytes: limitOf('max_bytes', mostBytes, mostBytes), mostRecords };
-  const answer = await consumer.inTurn(async () => decoded(payloads, consumer, await consumer.read(timeoutMs, limits)));
+  const answer = await consumer.inTurn(async () => {
+    const records = await consumer.read(timeoutMs, limits);
+    try {
+      if (hasMoved(consumer)) await needTopicRead(await services.client(), records);
+    } catch (error) {
+      consumer.putBack(records);
+      throw error;
+    }
+    return decoded(services.payloads, consumer, records);
+  });
   return new Reply(200, writeJson(answer), { 'Content-Type': contentTypeOf(format) });
 }
 
@@ -182,6 +203,7 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
         const offsets = (await call.body())?.offsets;
         // This API expects the offset of the last record that was read, not the next one.
         const next = offsets?.map((each) => ({ ...each, offset: each.offset + 1 }));
+        if (hasMoved(consumer)) await needTopicRead(await services.client(), next ?? consumer.assignments);
         await consumer.inTurn(() => consumer.commit(next));
         return [];
       },

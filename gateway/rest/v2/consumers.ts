@@ -6,6 +6,8 @@ import type { Place } from '../../../client/list-offsets.ts';
 import type { ReadRecord } from '../../../client/read-records.ts';
 import type { NamePattern, ReaderSettings, RecordReader } from '../../../client/reader.ts';
 import { Breaks } from '../../http/breaks.ts';
+import type { Caller } from '../../http/caller.ts';
+import { isWithinShare } from '../../http/fair-share.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { EmbeddedFormat } from '../embedded.ts';
 
@@ -22,7 +24,17 @@ export interface ConsumerSettings {
 /** A consumer that is not used for this long is closed, because its caller has probably gone away. */
 const idleMs = 300_000;
 const sweepMs = 10_000;
-const mostConsumers = 1000;
+/** One user or address can have half of them. */
+const maxConsumers = 2000;
+
+/** The client of one consumer. It is closed with the consumer. */
+export interface LastingClient {
+  readonly client: Client;
+  /** The address by which brokers know it; null if they see only the gateway's. */
+  readonly address: string | null;
+  /** From now on it authenticates with the credentials of the current request. */
+  renew(): void;
+}
 
 /** Limits of one read. Records may be empty, so bytes alone do not limit it. */
 export interface ReadLimits {
@@ -36,8 +48,9 @@ export const usualReadLimits: ReadLimits = { mostBytes: 16 * 1024 * 1024, mostRe
 /** A member of a group that a caller controls by requests. */
 export class Consumer {
   readonly settings: ConsumerSettings;
-  /** The client of the caller that created the consumer. Other callers cannot use it. */
-  readonly client: Client;
+  readonly connection: LastingClient;
+  /** The caller that created the consumer. Other users cannot use it. */
+  readonly creator: Pick<Caller, 'user' | 'owner'>;
   #reader: RecordReader | null = null;
   #subscription: readonly string[] | NamePattern | null = null;
   #assigned: readonly TopicPartition[] | null = null;
@@ -45,8 +58,9 @@ export class Consumer {
   #isClosed = false;
   usedAtMs = performance.now();
 
-  constructor(client: Client, settings: ConsumerSettings) {
-    this.client = client;
+  constructor(connection: LastingClient, { user, owner }: Consumer['creator'], settings: ConsumerSettings) {
+    this.connection = connection;
+    this.creator = { user, owner };
     this.settings = settings;
   }
 
@@ -95,7 +109,7 @@ export class Consumer {
     await before?.close();
     const { group, from, isAutoCommitted, minBytes, waitMs } = this.settings;
     const common = { group, from, minBytes, fetchWaitMs: waitMs, ...(!isAutoCommitted && { autoCommitMs: null }) };
-    this.#reader = what === null ? null : this.client.reader({ ...what, ...common });
+    this.#reader = what === null ? null : this.connection.client.reader({ ...what, ...common });
   }
 
   /** Ends with the record that reaches a limit. */
@@ -141,8 +155,12 @@ export class Consumer {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#reader?.close();
-    this.#reader = null;
+    try {
+      await this.#reader?.close();
+    } finally {
+      this.#reader = null;
+      await this.connection.client.close();
+    }
   }
 
   #needReader(): RecordReader {
@@ -156,24 +174,46 @@ export class Consumer {
 export class Consumers implements AsyncDisposable {
   readonly #all = new Map<string, Consumer>();
   readonly #sweep: NodeJS.Timeout;
+  readonly #capacity: number;
 
-  constructor() {
+  constructor(capacity = maxConsumers) {
+    this.#capacity = capacity;
     this.#sweep = setInterval(() => this.#closeIdle(), sweepMs);
     this.#sweep.unref();
   }
 
-  add(consumer: Consumer): void {
-    const key = keyOf(consumer.settings.group, consumer.settings.name);
-    if (this.#all.has(key))
-      throw new HttpError(40902, 'Consumer with specified consumer ID already exists in the specified consumer group.');
-    if (this.#all.size >= mostConsumers)
-      throw new HttpError(42901, `this process already has ${mostConsumers} consumers`);
-    this.#all.set(key, consumer);
+  /** Throws HttpError. */
+  async create(
+    settings: ConsumerSettings,
+    caller: Consumer['creator'],
+    connect: () => Promise<LastingClient>,
+  ): Promise<void> {
+    this.#needRoom(settings, caller);
+    const consumer = new Consumer(await connect(), caller, settings);
+    try {
+      // Other consumers may have been created meanwhile.
+      this.#needRoom(settings, caller);
+    } catch (error) {
+      await consumer.close();
+      throw error;
+    }
+    this.#all.set(keyOf(settings.group, settings.name), consumer);
   }
 
-  get(group: string, name: string, caller: Client): Consumer {
+  #needRoom({ group, name }: ConsumerSettings, { owner }: Consumer['creator']): void {
+    if (this.#all.has(keyOf(group, name)))
+      throw new HttpError(40902, 'Consumer with specified consumer ID already exists in the specified consumer group.');
+    const own = [...this.#all.values()].filter(({ creator }) => creator.owner === owner).length;
+    if (!isWithinShare(own + 1, this.#all.size + 1, this.#capacity))
+      throw new HttpError(
+        42901,
+        `you have ${own} of this process's ${this.#all.size} consumers, and can create no more`,
+      );
+  }
+
+  get(group: string, name: string, { user }: Consumer['creator']): Consumer {
     const consumer = this.#all.get(keyOf(group, name));
-    if (consumer === undefined || consumer.client !== caller)
+    if (consumer === undefined || consumer.creator.user !== user)
       throw new HttpError(40403, 'Consumer instance not found.');
     return consumer;
   }

@@ -7,12 +7,14 @@ import { type Call, type Route, withBody } from '../../http/route.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { embeddedFormats } from '../embedded.ts';
 import { endsOf } from '../ends.ts';
+import type { LastingClient } from './consumers.ts';
 import { contentTypeOf } from './content-type.ts';
 import { findTopic } from './find-topic.ts';
 import { produce, production } from './produce.ts';
 
 export interface RestServices {
   readonly client: () => Promise<Client>;
+  readonly lastingClient: () => Promise<LastingClient>;
   readonly producer: () => Promise<Producer>;
   readonly payloads: Payloads;
 }

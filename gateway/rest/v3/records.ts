@@ -1,5 +1,6 @@
 import type { Delivery } from '../../../client/lane.ts';
 import type { Producer } from '../../../client/producer.ts';
+import { Caller } from '../../http/caller.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { jsonObjects } from '../../http/json-stream.ts';
 import { readJsonText, writeJson } from '../../http/json-text.ts';
@@ -174,5 +175,7 @@ async function write(
 function refused(error: unknown): Answer {
   const refusal = error instanceof HttpError ? error : refusalOf(error);
   if (refusal === undefined) throw error;
+  const caller = Caller.current;
+  if (caller !== undefined && (refusal.status === 401 || refusal.status === 403)) caller.isDenied = true;
   return { error_code: refusal.code, message: refusal.message };
 }

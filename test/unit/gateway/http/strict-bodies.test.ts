@@ -1,4 +1,7 @@
-/** Every route with a body refuses what it does not understand, so that nothing of it is lost without a word. */
+/**
+ * Every route with a body refuses what it does not understand, so that nothing of it is lost without a word. Only the
+ * registry ignores unknown fields, as Confluent's does.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TopicHistory } from '../../../../gateway/console/history/topic-history.ts';
@@ -17,13 +20,14 @@ const unused = async () => {
   throw new HttpError(500, 'the request went on');
 };
 const payloads = new Payloads(unused);
-const rest = { client: unused, producer: unused, payloads };
+const rest = { client: unused, lastingClient: unused, producer: unused, payloads };
+const ofRegistry = registryRoutes(unused);
 const routes: Route[] = [
   ...routesV2(rest, new Consumers()),
   ...routesV3(rest),
-  ...registryRoutes(unused),
+  ...ofRegistry,
   ...consoleRoutes({
-    ...{ client: unused, payloads, version: '', traffic: [], history: new TopicHistory() },
+    ...{ client: unused, payloads, version: '', schemasTopic: '_schemas', traffic: [], history: new TopicHistory() },
     caller: () => ({ user: null, mayChange: true, logsOut: null }),
   }),
 ];
@@ -65,6 +69,17 @@ function* misspelt(value: unknown, schema: Json): Generator<{ readonly name: str
   }
 }
 
+/** The same value with a further field in each object whose fields `schema` names. */
+function withComments(value: unknown, { properties, items }: Json): unknown {
+  if (Array.isArray(value)) return value.map((each) => withComments(each, items as Json));
+  if (properties === undefined) return value;
+  const fields = Object.entries(value as Json).map(([name, each]) => [
+    name,
+    withComments(each, (properties as Json)[name] as Json),
+  ]);
+  return { ...Object.fromEntries(fields), comment: 'unknown' };
+}
+
 async function statusOf(route: Route, body: Uint8Array | string, contentType = 'application/json') {
   const path = route.path.replace(/(?<=\/):[a-z]+/g, '1');
   const headers = { 'Content-Type': contentType };
@@ -84,11 +99,13 @@ test('routes that change something by a body have a schema for it', () => {
 });
 
 for (const route of withBodies) {
-  test(`${route.method} ${route.path} refuses a body with a misspelt field, and one that is not in its charset`, async () => {
+  const isOpen = ofRegistry.some(({ path }) => path === route.path);
+  test(`${route.method} ${route.path} ${isOpen ? 'ignores' : 'refuses'} an unknown field, and refuses a body that is not in its charset`, async () => {
     const { schema } = route.body;
     const whole = sampleOf(schema);
-    route.body.read(whole, 'the body');
-    for (const { name, value } of misspelt(whole, schema)) {
+    const read = route.body.read(whole, 'the body');
+    if (isOpen) assert.deepEqual(route.body.read(withComments(whole, schema), 'the body'), read);
+    for (const { name, value } of isOpen ? [] : misspelt(whole, schema)) {
       const wanted = `Unrecognized field: ${name}`;
       assert.throws(() => route.body.read(value, 'the body'), { code: 422, message: wanted });
       if (route.isStreamed === true) continue;

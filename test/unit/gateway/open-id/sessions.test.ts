@@ -11,6 +11,8 @@ let nowMs: number;
 let issued: number;
 let isReachable: boolean;
 let isRenewable: boolean;
+let revoked: string[];
+let begun = 0;
 let sessions: OpenIdSessions;
 
 const issue = (): OpenIdTokens => {
@@ -19,9 +21,10 @@ const issue = (): OpenIdTokens => {
 };
 
 const provider = {
-  newChecks: async (): Promise<LogInChecks> => ({ state: `state-${nowMs}`, nonce: 'nonce', verifier: 'secret' }),
+  newChecks: async (): Promise<LogInChecks> => ({ state: `state-${begun++}`, nonce: 'nonce', verifier: 'secret' }),
   logInPage: async ({ state }: LogInChecks) => new URL(`https://login.example/?state=${state}`),
   tokensFor: async () => issue(),
+  revoke: async (token: string) => void revoked.push(token),
   renewed: async () => {
     if (!isReachable) throw new HttpError(50201, 'no answer');
     return issue();
@@ -31,6 +34,7 @@ const provider = {
 beforeEach(() => {
   nowMs = 0;
   issued = 0;
+  revoked = [];
   isReachable = true;
   isRenewable = true;
   sessions = new OpenIdSessions(provider, () => nowMs);
@@ -46,7 +50,8 @@ test('a browser that comes back from the provider gets a session, and the page t
   assert.equal(next, '/#topics');
   assert.equal(await sessions.tokenOf(session), 'token-1');
   assert.equal(await sessions.tokenOf('other'), null);
-  assert.equal(sessions.end(session), true);
+  assert.equal(await sessions.end(session), true);
+  assert.deepEqual(revoked, ['again']);
   assert.equal(await sessions.tokenOf(session), null);
 });
 
@@ -96,4 +101,17 @@ test('sessions have a limit, and the one that was unused longest ends first', as
   await logIn();
   assert.equal(await sessions.tokenOf(second), null);
   assert.equal(await sessions.tokenOf(first), 'token-1');
+});
+
+test('the logins of one address, and the sessions of one user, end none of others', async () => {
+  sessions = new OpenIdSessions(
+    provider,
+    () => nowMs,
+    (token) => (token === 'token-1' ? 'honest' : 'greedy'),
+  );
+  const { state } = await sessions.begin('/', returnTo, '192.0.2.1');
+  for (let index = 0; index < 1001; index++) await sessions.begin('/', returnTo, '192.0.2.2');
+  const { session } = await sessions.finish(new URLSearchParams({ state, code: 'c' }), state);
+  for (let index = 0; index < 2001; index++) await logIn();
+  assert.equal(await sessions.tokenOf(session), 'token-1');
 });

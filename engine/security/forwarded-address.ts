@@ -1,0 +1,47 @@
+/**
+ * A node's gateway connects to brokers for its callers, and names the caller's address in a tagged field of ApiVersions,
+ * so that ACLs with a host apply to the caller. The field is signed with the incarnation id of the gateway's broker.
+ * That id is random, changes with each start, and is only in the metadata log, which takes ClusterAction to read.
+ */
+import type { Digests } from '../base/digests.ts';
+import { addressBytes, plainAddress } from '../base/host-address.ts';
+import { type TaggedFields, taggedData } from '../protocol/own-fields.ts';
+import { decodeUtf8 } from '../protocol/utf8.ts';
+import { utf8 } from '../protocol/utf8-bytes.ts';
+
+const tag = 0x4d46;
+/** The field has an HMAC-SHA-256, and then the text that it signs: the node id, a space and the address. */
+const signatureBytes = 32;
+const maxFieldBytes = 128;
+
+export interface ForwardingBroker {
+  readonly id: number;
+  readonly incarnationId?: string;
+}
+
+export function forwardedAddressField(
+  digests: Digests,
+  broker: Required<ForwardingBroker>,
+  address: string,
+): TaggedFields {
+  const claim = utf8(`${broker.id} ${address}`);
+  const data = Uint8Array.of(...digests.hmac('sha256', utf8(broker.incarnationId), claim), ...claim);
+  return [{ tag, data }];
+}
+
+/** Undefined if the request names no address; null if none of the brokers has signed it. */
+export function readForwardedAddress(
+  digests: Digests,
+  brokers: readonly ForwardingBroker[],
+  fields: TaggedFields,
+): string | null | undefined {
+  const data = taggedData(fields, tag);
+  if (data === undefined) return undefined;
+  if (data.length <= signatureBytes || data.length > maxFieldBytes) return null;
+  const claim = data.slice(signatureBytes);
+  const [nodeId, address = ''] = decodeUtf8(claim, 0, claim.length).split(' ');
+  const key = brokers.find(({ id }) => String(id) === nodeId)?.incarnationId;
+  if (key === undefined || addressBytes(address) === null) return null;
+  const isSigned = digests.equal(digests.hmac('sha256', utf8(key), claim), data.slice(0, signatureBytes));
+  return isSigned ? plainAddress(address) : null;
+}

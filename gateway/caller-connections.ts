@@ -1,0 +1,98 @@
+/** The ways in which the gateway can connect to the cluster for one caller. */
+import { type Client, connect } from '../client/client.ts';
+import { KafkaError } from '../client/errors.ts';
+import type { ConnectSettings } from '../client/settings.ts';
+import { digests } from '../engine/io/digests.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import type { TaggedFields } from '../engine/protocol/own-fields.ts';
+import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clients.ts';
+import type { Caller } from './http/caller.ts';
+import { HttpError } from './http/http-error.ts';
+import { credentialsIn, nameAndPassword } from './identity.ts';
+
+export interface CallerListener extends ConnectSettings {
+  /** The SASL mechanisms with which callers can authenticate. Empty if the listener does not ask clients to. */
+  readonly mechanisms: readonly string[];
+}
+
+export interface CallerSettings extends CallerListener {
+  /** Further SASL listeners, for callers that the first one does not know. */
+  readonly otherListeners?: readonly CallerListener[];
+  /** Names a caller's address to brokers. Only a node's own gateway can sign that. */
+  readonly forward?: (address: string) => TaggedFields;
+  /** Set if the cluster has no listener that callers can use: the reason. */
+  readonly refusal?: string;
+}
+
+export interface CallerConnection {
+  readonly client: Client;
+  /** What the client was connected with. */
+  readonly settings: ConnectSettings;
+  readonly mechanism: string | null;
+}
+
+/** Mechanisms that never send the password come first. */
+const withPassword = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'];
+
+/**
+ * Tries each listener and mechanism, because only one of them may know the user. Throws HttpError if the caller has no
+ * credentials that the cluster could check, and KafkaError if it refuses them.
+ */
+export async function connectCaller(
+  { otherListeners = [], forward, refusal, ...first }: CallerSettings,
+  caller: Pick<Caller, 'authorization' | 'address'>,
+): Promise<CallerConnection> {
+  if (refusal !== undefined) throw new HttpError(40301, refusal);
+  // A caller without an address has disconnected, and must not get the gateway's address instead.
+  if (forward !== undefined && caller.address === null) throw new HttpError(400, 'the connection was closed');
+  const forwarded = forward === undefined ? {} : { forwardedAddress: forward(caller.address!) };
+  const ways = [first, ...otherListeners].flatMap(({ mechanisms, ...listener }) =>
+    usableMechanisms(mechanisms, caller.authorization).map((mechanism) => {
+      const logIn = mechanism === null ? undefined : logInWith(mechanism, caller.authorization);
+      return { mechanism, settings: { ...listener, ...forwarded, logIn } };
+    }),
+  );
+  for (const [index, way] of ways.entries()) {
+    try {
+      return { ...way, client: await connect(way.settings) };
+    } catch (error) {
+      if (!isRefused(error) || index === ways.length - 1) throw error;
+    }
+  }
+  throw unauthorised(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
+}
+
+/** Null stands for a connection without SASL. */
+function usableMechanisms(enabled: readonly string[], header: string | null): (string | null)[] {
+  if (enabled.length === 0) return [null];
+  const usable = neededCredentials(header).kind === 'bearer' ? ['OAUTHBEARER'] : withPassword;
+  return usable.filter((each) => enabled.includes(each));
+}
+
+/** Authenticates with the credentials in an `Authorization` header. */
+export function logInWith(mechanism: string, header: string | null): SaslClients {
+  const { kind, content } = neededCredentials(header);
+  if (kind === 'bearer') return saslClients({ mechanism, jaas: null, digests, fetchToken: async () => content });
+  const { name, password } = nameAndPassword(content);
+  const quoted = (text: string): string => `"${text.replace(/[\\"]/g, '\\$&')}"`;
+  const jaas = `module required username=${quoted(name)} password=${quoted(password)};`;
+  return saslClients({ mechanism, jaas, digests });
+}
+
+function neededCredentials(header: string | null): NonNullable<ReturnType<typeof credentialsIn>> {
+  const credentials = credentialsIn(header ?? '');
+  if (credentials === null) throw unauthorised('a name and a password are needed');
+  return credentials;
+}
+
+export function credentialsText(header: string | null): string {
+  return credentialsIn(header ?? '')?.kind === 'bearer' ? 'this token' : 'this name and password';
+}
+
+export function isRefused(error: unknown): boolean {
+  return error instanceof KafkaError && error.code === errorCode.SASL_AUTHENTICATION_FAILED;
+}
+
+export function unauthorised(reason: string): HttpError {
+  return new HttpError(40101, `HTTP 401 Unauthorized: ${reason}`);
+}

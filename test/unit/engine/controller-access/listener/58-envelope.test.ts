@@ -12,6 +12,7 @@ import { encodeEnvelopeRequest } from '#engine/protocol/generated/envelope-reque
 import { decodeEnvelopeResponse, type EnvelopeResponse } from '#engine/protocol/generated/envelope-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
+import type { Authorizer } from '#engine/security/authorizer.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 
 const inner = {
@@ -50,7 +51,7 @@ class Fixture {
     });
   }
 
-  start(body: Uint8Array): this {
+  start(body: Uint8Array, authorizer?: Authorizer): this {
     const answer = (parts: readonly Uint8Array[]): void => {
       const bytes = Buffer.concat(parts);
       assert.equal(bytes.readInt32BE(0), bytes.length - 4);
@@ -76,6 +77,7 @@ class Fixture {
     const peer: Peer = {
       identity: { ...ownIdentity, listenerName: 'CONTROLLER' },
       isAuthenticated: true,
+      ...(authorizer && { authorizer }),
       clientSoftwareName: 'x',
       clientSoftwareVersion: 'y',
       onClose: undefined,
@@ -193,6 +195,13 @@ describe('Envelope on the controller', () => {
     };
     fixture.start(sealEnvelope(inner));
     assert.deepEqual(fixture.failed, [error]);
+  });
+
+  it('is refused to a sender without ClusterAction', async () => {
+    const allows = (operation: string): boolean => operation !== 'ClusterAction';
+    const authorizer = { accessOf: () => ({ allows }) } as unknown as Authorizer;
+    const { response, served } = new Fixture().start(sealEnvelope(inner), authorizer);
+    assert.deepEqual([(await response).errorCode, served], [errorCode.CLUSTER_AUTHORIZATION_FAILED, []]);
   });
 
   it("refuses with Kafka's codes what cannot be opened", async () => {

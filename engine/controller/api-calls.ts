@@ -40,7 +40,7 @@ const ownTimeout = (request: { readonly timeoutMs: number }) => request.timeoutM
 
 const ofRetryTopics = [
   needs('Read', 'Topic', 'to give it a dead-letter topic'),
-  needs('Write', 'Topic', 'for that dead-letter topic'),
+  needs('Write', 'Topic', 'to name it as a dead-letter topic'),
 ];
 
 const mayAlterConfigs = checkedBy(

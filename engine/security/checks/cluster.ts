@@ -11,7 +11,13 @@ import type { Access } from '../access.ts';
 import { type AclOperation, clusterName } from '../acl-codes.ts';
 import { type Authorisation, checkedBy, needs } from './authorisation.ts';
 import { type Check, divide, inOrder } from './check.ts';
-import { type ConfigEntry, deadLetterRefusal, mayNameDeadLetterTopic } from './retry-topics.ts';
+import {
+  type ConfigEntry,
+  deadLetterRefusal,
+  groupDeadLetterRefusal,
+  mayNameDeadLetterTopic,
+  mayWriteDeadLetterTopic,
+} from './retry-topics.ts';
 
 const clusterRefused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
@@ -125,8 +131,12 @@ function alterRefusal(access: Access, resource: AlteredResource) {
   const { resourceType, resourceName, configs } = resource;
   const code = configRefusal(access, 'AlterConfigs', resource);
   if (code !== 0) return { errorCode: code, errorMessage: alterRefusalMessage(code) };
+  const refuse = (message: string) => ({ errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: message });
+  if (resourceType === configResourceType.group) {
+    return mayWriteDeadLetterTopic(access, configs) ? null : refuse(groupDeadLetterRefusal);
+  }
   if (resourceType !== configResourceType.topic || mayNameDeadLetterTopic(access, resourceName, configs)) return null;
-  return { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: deadLetterRefusal };
+  return refuse(deadLetterRefusal);
 }
 
 interface AlterConfigsResponse {

@@ -9,14 +9,22 @@ export interface ConfigEntry {
 const key = 'errors.deadletterqueue.topic.name';
 
 export const deadLetterRefusal = `To set ${key}, a client needs Read on the topic and Write on its dead-letter topic.`;
+export const groupDeadLetterRefusal = `To set ${key} for a group, a client needs Write on that topic.`;
 
 /**
  * Brokers copy the records of a retry topic to its dead-letter topic with their own permissions. So only a client that
  * could copy them itself may name that topic.
  */
 export function mayNameDeadLetterTopic(access: Access, topic: string, configs: readonly ConfigEntry[]): boolean {
-  return configs.every(({ name, value }) => {
-    const target = name === key ? trim(value ?? '') : '';
-    return target === '' || (access.allows('Read', 'Topic', topic) && access.allows('Write', 'Topic', target));
-  });
+  const mayRead = deadLetterTopicsIn(configs).length === 0 || access.allows('Read', 'Topic', topic);
+  return mayRead && mayWriteDeadLetterTopic(access, configs);
+}
+
+/** The members of a share group choose which records brokers copy there. */
+export function mayWriteDeadLetterTopic(access: Access, configs: readonly ConfigEntry[]): boolean {
+  return deadLetterTopicsIn(configs).every((target) => access.allows('Write', 'Topic', target));
+}
+
+function deadLetterTopicsIn(configs: readonly ConfigEntry[]): string[] {
+  return configs.flatMap(({ name, value }) => (name === key && trim(value ?? '')) || []);
 }

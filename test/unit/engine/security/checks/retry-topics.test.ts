@@ -6,7 +6,7 @@ import type { CreateTopicsRequest } from '#engine/protocol/generated/create-topi
 import { freeAccess } from '#engine/security/access.ts';
 import type { CheckContext } from '#engine/security/checks/check.ts';
 import { checkAlterConfigs } from '#engine/security/checks/cluster.ts';
-import { deadLetterRefusal } from '#engine/security/checks/retry-topics.ts';
+import { deadLetterRefusal, groupDeadLetterRefusal } from '#engine/security/checks/retry-topics.ts';
 import { checkCreateTopics } from '#engine/security/checks/topics.ts';
 
 const naming = (value: string | null) => [{ name: 'errors.deadletterqueue.topic.name', value }];
@@ -47,6 +47,9 @@ test('only a client that may read a topic and write its dead-letter topic may jo
   }
 });
 
-test('the dead-letter topic of a share group needs only AlterConfigs on the group, as in Apache Kafka', () => {
-  assert.deepEqual(altered('dlq.a', 'Write dlq.a', configResourceType.group), passed);
+test('the dead-letter topic of a share group needs Write on that topic', () => {
+  const { group } = configResourceType;
+  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, groupDeadLetterRefusal]]];
+  for (const name of ['dlq.a', '\u0001dlq.a ']) assert.deepEqual(altered(name, 'Write dlq.a', group), refused);
+  for (const name of ['dlq.b', '', null]) assert.deepEqual(altered(name, 'Write dlq.a', group), passed);
 });

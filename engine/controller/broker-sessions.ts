@@ -29,6 +29,8 @@ export interface SessionView {
    * The offset that every active broker must have published before the broker may stop; -1 while it may lead something.
    */
   shutdownOffset(id: NodeId): Offset;
+  /** Registrations do not tell the software of a broker, so this is known only from its heartbeats. */
+  runsApacheKafka(id: NodeId): boolean;
 }
 
 interface Session {
@@ -48,6 +50,8 @@ interface Session {
  */
 export class BrokerSessions implements SessionView {
   readonly #sessions = new Map<NodeId, Session>();
+  /** Outlasts a session, because a fenced broker still gets replicas. */
+  readonly #ofApacheKafka = new Set<NodeId>();
   readonly #timeoutMs: number;
 
   constructor(timeoutMs: number) {
@@ -56,6 +60,7 @@ export class BrokerSessions implements SessionView {
 
   activate(brokers: Iterable<BrokerState>, nowMs: number): void {
     this.#sessions.clear();
+    this.#ofApacheKafka.clear();
     for (const { id, epoch, fenced } of brokers) if (!fenced) this.#sessions.set(id, this.#newSession(epoch, nowMs));
   }
 
@@ -81,6 +86,15 @@ export class BrokerSessions implements SessionView {
     session.metadataOffset = metadataOffset;
     if (is === 'here') session.shutdownOffset = -1;
     else if (session.shutdownOffset === -1) session.shutdownOffset = endOffset;
+  }
+
+  noteSoftware(id: NodeId, softwareName: string | undefined): void {
+    if (softwareName === 'apache-kafka-java') this.#ofApacheKafka.add(id);
+    else this.#ofApacheKafka.delete(id);
+  }
+
+  runsApacheKafka(id: NodeId): boolean {
+    return this.#ofApacheKafka.has(id);
   }
 
   end(id: NodeId): void {

@@ -5,6 +5,7 @@ import { metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { type ApiError, apiError, isError } from './api-error.ts';
 import { brokerLayers, type DecisionContext } from './decision.ts';
+import { delayChangeProblem } from './delayed-topics.ts';
 import { controllerLimits } from './limits.ts';
 import { clearElrRecord, configRecord } from './records.ts';
 import { configChangeProblem } from './remote-metadata-guard.ts';
@@ -111,7 +112,10 @@ function recordsFor(
   const problem =
     (creating ? null : nameProblem(context, resource)) ??
     context.configs.validate(resource.type, resource.name, values, layers, existing) ??
-    (creating ? null : missingTopic(context, resource));
+    (creating ? null : missingTopic(context, resource)) ??
+    (creating || resource.type !== configResourceType.topic
+      ? null
+      : delayChangeProblem(context, resource.name, existing, values));
   if (problem !== null) return problem;
   if (clearsElr) records.push(clearElrRecord(resource.name));
   return records;

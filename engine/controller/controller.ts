@@ -69,6 +69,8 @@ export interface RequestContext {
   readonly isOwnBroker?: boolean;
   /** Stands for the connection to the controller's listener; absent if the request comes from this process. */
   readonly connection?: object;
+  /** As the client has named it in ApiVersions. */
+  readonly softwareName?: string;
   /** False: a client asks the controller itself, and no broker has seen the request. */
   readonly isForwarded?: boolean;
 }
@@ -345,6 +347,7 @@ export class Controller {
         return;
       }
       this.#appendDecision(decision, from.connection);
+      if (decision.contact !== undefined) this.#sessions.noteSoftware(decision.contact.brokerId, from.softwareName);
       if (decision.duplicateOf !== undefined) this.#lost.claimed(decision.duplicateOf);
       if (decision.needsElections === true) {
         this.#elections.startNow(this.#options.clock.monotonicMs());

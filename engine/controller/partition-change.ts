@@ -31,6 +31,8 @@ export interface PartitionTarget {
 /** What the state of the cluster says about which replicas may lead. */
 export interface PartitionRules {
   isAcceptableLeader(id: NodeId): boolean;
+  /** The broker is elected only if no other replica may lead. */
+  isLastResort?(id: NodeId): boolean;
   /** The directory that a broker uses for a new replica. */
   defaultDirectory(id: NodeId): DirectoryId;
   readonly elrEnabled: boolean;
@@ -138,7 +140,11 @@ function elect(partition: PartitionState, lists: Lists, election: Election, rule
   const clean = (leader: NodeId): Elected => ({ leader, isUnclean: false });
   if (election === 'preferred' && mayLead(lists.replicas[0])) return clean(lists.replicas[0]);
   if (mayLead(partition.leader) || isAlone(partition, lists)) return clean(partition.leader);
-  const next = lists.replicas.find(mayLead) ?? lastKnownLeader(partition, lists, rules);
+  const candidates = lists.replicas.filter(mayLead);
+  const next =
+    candidates.find((id) => rules.isLastResort?.(id) !== true) ??
+    candidates.at(0) ??
+    lastKnownLeader(partition, lists, rules);
   if (next !== undefined) return typeof next === 'number' ? clean(next) : next;
   const survivor = election === 'unclean' ? lists.replicas.find((id) => rules.isAcceptableLeader(id)) : undefined;
   return survivor === undefined ? clean(noLeader) : { leader: survivor, isUnclean: true };

@@ -12,6 +12,7 @@ import {
 import { metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { DecisionContext } from './decision.ts';
+import { ignoresDelays, topicConfigsOf } from './delayed-topics.ts';
 import { elrFeature } from './feature-levels.ts';
 import { controllerLimits } from './limits.ts';
 import { changePartition, directoryOf, type PartitionRules, type PartitionTarget } from './partition-change.ts';
@@ -91,7 +92,7 @@ export class PartitionChanger {
     { directory }: PartitionTarget,
     { leaving, returning }: Exceptions,
   ): PartitionRules {
-    const { image } = this.context;
+    const { image, sessions } = this.context;
     const mayLead = (id: NodeId) => id !== leaving && (id === returning || isActive(image.broker(id)));
     return {
       isAcceptableLeader: (id) => {
@@ -101,6 +102,9 @@ export class PartitionChanger {
         const isBack = directory?.broker === id && hasOnlineDirectory(broker, directory.id);
         return mayLead(id) && (isBack || hasOnlineDirectory(broker, directoryOf(partition, id)));
       },
+      isLastResort: (id) =>
+        sessions.runsApacheKafka(id) &&
+        ignoresDelays(this.context, topicConfigsOf(this.context, image.topicById(topicId)?.name ?? ''), id),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
       elrEnabled: this.#elrEnabled,
       minInsyncReplicas: this.#minInsyncReplicas(topicId),

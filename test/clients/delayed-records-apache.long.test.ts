@@ -24,6 +24,8 @@ test('a follower of Apache Kafka has the same bytes, also after it has recovered
   const topics = [{ name: place.topic, numPartitions: -1, replicationFactor: -1, assignments, configs }];
   const created = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { node: ours });
   assert.equal(created.topics[0]!.errorCode, 0);
+  const spread = { name: 'spread', partitions: 4, configs: { 'millrace.delayed.delivery': 'true' } };
+  await assert.rejects(client.admin.createTopic({ ...spread, replicationFactor: 2 }), /runs Apache Kafka/);
   await using producer = client.producer({ compression: 'lz4' });
   const sent: string[] = [];
   const file = (id: number) => readFileSync(join(cluster.node(id).directory, 'delayed-0', `${'0'.repeat(20)}.log`));

@@ -1,6 +1,7 @@
 import { configOperation, configResourceType } from '../../metadata/config/codes.ts';
 import { keyOfResource, type NamedResource, repeatedResources } from '../../metadata/config/repeated-resources.ts';
 import { resolveBroker } from '../../metadata/config/resolve.ts';
+import { trim } from '../../metadata/config/types.ts';
 import {
   applyConfigOperation,
   validateBrokerConfigChange,
@@ -127,6 +128,10 @@ async function decideHere(
   isIncremental: boolean,
 ): Promise<Result | null> {
   const { resourceType, resourceName, configs } = resource;
+  if (resourceType === configResourceType.group) {
+    const problem = deadLetterNameProblem(configs, services);
+    return problem === null ? null : resultFor(resource, errorCode.INVALID_CONFIG, problem);
+  }
   const isLogger = isIncremental && resourceType === configResourceType.brokerLogger;
   const isBroker = resourceType === configResourceType.broker;
   if (!isLogger && !isBroker) return null;
@@ -140,6 +145,17 @@ async function decideHere(
   return refused === null
     ? resultFor(resource, errorCode.NONE, null)
     : resultFor(resource, errorCode[refused.code], refused.message);
+}
+
+/** With another name no dead letter would be written, and the queue would stop. The prefix is a key of brokers. */
+function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerServices): string | null {
+  const key = 'errors.deadletterqueue.topic.name';
+  const change = configs.find(({ name }) => name === key);
+  const topic = change?.configOperation === configOperation.delete ? '' : trim(change?.value ?? '');
+  // The controller refuses internal topics with the message of Apache Kafka.
+  if (topic === '' || topic.startsWith('__')) return null;
+  const prefix = config().values.text(`${key}.prefix`);
+  return topic.startsWith(prefix) ? null : `${key} must begin with ${prefix} (${key}.prefix), but is ${topic}.`;
 }
 
 /**

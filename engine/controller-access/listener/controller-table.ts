@@ -45,7 +45,13 @@ import { refusedNodes } from './refused-nodes.ts';
 /** For the APIs that the controller checks and decides. */
 const toController = forwarded<ControllerServices>((request, answered, { services }) => {
   const { api, peer, clientId, identity, exchange } = request;
-  const from = { identity, clientId, connection: peer, isForwarded: exchange.isForwarded === true };
+  const from = {
+    identity,
+    clientId,
+    connection: peer,
+    softwareName: peer.clientSoftwareName,
+    isForwarded: exchange.isForwarded === true,
+  };
   if (api.key === apiKey.BrokerHeartbeat) peer.onClose ??= () => services.controller.connectionLost(peer);
   services.controller.handle(api.key, request.version, bodyOf(request), from, answered);
 });

@@ -12,8 +12,9 @@ import { randomUuid } from '../../protocol/uuid.ts';
 import { type ApiError, apiError, isError } from '../api-error.ts';
 import { changeConfigs } from '../config-changes.ts';
 import { answer, brokerLayers, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { placeForTopic, preferredLeaderProblem } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
-import { defaultDirectory, isActive, manualAssignmentProblem, placeReplicas } from '../placement.ts';
+import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
 import { partitionRecord, topicRecord } from '../records.ts';
 import { keptTopicId, producerIdRecords, restoredTopic } from '../restored-topics.ts';
 import { topicNameProblem } from '../topic-names.ts';
@@ -170,12 +171,14 @@ function manual(context: DecisionContext, topic: CreatableTopic): readonly (read
   }
   const refuse = (message: string) => apiError(errorCode.INVALID_REPLICA_ASSIGNMENT, message);
   const byIndex = new Map<number, readonly NodeId[]>();
+  const configs = configsOf(topic);
   let size = -1;
   for (const { partitionIndex, brokerIds } of topic.assignments) {
     if (byIndex.has(partitionIndex)) {
       return refuse(`Found multiple manual partition assignments for partition ${partitionIndex}`);
     }
-    const problem = manualAssignmentProblem(context.image, brokerIds, size);
+    const problem =
+      manualAssignmentProblem(context.image, brokerIds, size) ?? preferredLeaderProblem(context, configs, brokerIds);
     if (problem !== null) return refuse(problem);
     size = brokerIds.length;
     if (!brokerIds.some((id) => isActive(context.image.broker(id)))) {
@@ -207,7 +210,7 @@ function automatic(context: DecisionContext, topic: CreatableTopic): readonly (r
   }
   const factor = replicationFactor === -1 ? context.settings.defaultReplicationFactor : replicationFactor;
   const count = numPartitions === -1 ? context.settings.defaultPartitions : numPartitions;
-  const placed = placeReplicas(context.image, count, factor, context.random);
+  const placed = placeForTopic(context, configsOf(topic), count, factor);
   const refuse = (problem: string) =>
     apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${factor} time(s): ${problem}`);
   if ('problem' in placed) return refuse(placed.problem);
@@ -218,14 +221,18 @@ function automatic(context: DecisionContext, topic: CreatableTopic): readonly (r
   return placed.assignments;
 }
 
+function configsOf(topic: CreatableTopic): Map<string, string> {
+  const values = new Map<string, string>();
+  for (const { name, value } of topic.configs) if (value !== null) values.set(name, value);
+  return values;
+}
+
 function success(
   context: DecisionContext,
   topic: CreatableTopic,
   topicId: TopicId,
   assignments: readonly (readonly NodeId[])[],
 ): Result {
-  const values = new Map<string, string>();
-  for (const { name, value } of topic.configs) if (value !== null) values.set(name, value);
   return {
     name: topic.name,
     topicId,
@@ -234,7 +241,7 @@ function success(
     topicConfigErrorCode: 0,
     numPartitions: assignments.length,
     replicationFactor: assignments[0].length,
-    configs: context.version < 5 ? null : context.configs.describeTopic(values, brokerLayers(context)),
+    configs: context.version < 5 ? null : context.configs.describeTopic(configsOf(topic), brokerLayers(context)),
   };
 }
 

@@ -16,8 +16,9 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
 import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { placeForTopic, preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
-import { defaultDirectory, isActive, manualAssignmentProblem, placeReplicas } from '../placement.ts';
+import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
 import { partitionRecord } from '../records.ts';
 import { tooManyMutations, tooManyRecords } from './19-create-topics.ts';
 
@@ -107,10 +108,12 @@ function place(
 ): readonly (readonly NodeId[])[] | ApiError {
   const { image } = context;
   const factor = image.partition(topic.id, 0)?.replicas.length ?? 1;
+  const configs = topicConfigsOf(context, topic.name);
   if (wanted.assignments !== null) {
     const refuse = (message: string) => apiError(errorCode.INVALID_REPLICA_ASSIGNMENT, message);
     for (const [i, { brokerIds }] of wanted.assignments.entries()) {
-      const problem = manualAssignmentProblem(image, brokerIds, factor);
+      const problem =
+        manualAssignmentProblem(image, brokerIds, factor) ?? preferredLeaderProblem(context, configs, brokerIds);
       if (problem !== null) return refuse(problem);
       if (!brokerIds.some((id) => isActive(image.broker(id)))) {
         return refuse(
@@ -121,7 +124,7 @@ function place(
     }
     return wanted.assignments.map(({ brokerIds }) => brokerIds);
   }
-  const placed = placeReplicas(image, added, factor, context.random);
+  const placed = placeForTopic(context, configs, added, factor);
   const refuse = (problem: string) =>
     apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${factor} time(s): ${problem}`);
   if ('problem' in placed) return refuse(placed.problem);

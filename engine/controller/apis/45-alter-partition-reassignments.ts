@@ -9,6 +9,7 @@ import type { AlterPartitionReassignmentsResponse } from '../../protocol/generat
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
 import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import type { PartitionTarget } from '../partition-change.ts';
 import { electionOf, PartitionChanger } from '../partition-changer.ts';
@@ -56,7 +57,7 @@ function reassign(
   const target =
     wanted.replicas === null
       ? cancelled(context, topic.id, `${name}:${wanted.partitionIndex}`, partition)
-      : reassigned(context, partition, wanted.replicas, request.allowReplicationFactorChange);
+      : reassigned(context, name, partition, wanted.replicas, request.allowReplicationFactorChange);
   if (isError(target)) return target;
   changer.change(topic.id, wanted.partitionIndex, target);
   return noError;
@@ -80,11 +81,14 @@ function cancelled(
 
 function reassigned(
   context: DecisionContext,
+  topic: string,
   partition: PartitionState,
   replicas: readonly NodeId[],
   mayChangeFactor: boolean,
 ): PartitionTarget | ApiError {
-  const problem = manualAssignmentProblem(context.image, replicas, -1);
+  const problem =
+    manualAssignmentProblem(context.image, replicas, -1) ??
+    preferredLeaderProblem(context, topicConfigsOf(context, topic), replicas);
   if (problem !== null) return apiError(errorCode.INVALID_REPLICA_ASSIGNMENT, problem);
   const factor = targetReplicas(partition).length;
   if (!mayChangeFactor && replicas.length !== factor) {

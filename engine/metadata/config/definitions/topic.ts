@@ -2,7 +2,7 @@
 export const schemaCheckTable = `
 confluent.key.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether the topic takes a record only if its key names a schema of the subject TOPIC-key. Records without a key are taken.
 confluent.value.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether the topic takes a record only if its value names a schema of the subject TOPIC-value. Records without a value are taken.
-errors.deadletterqueue.topic.name | STRING | | | medium | cluster-wide | Makes the topic a retry topic: a record that has had all pauses of millrace.retry.pauses.ms is written to the dead-letter topic of this name. Empty: the last pause repeats.
+errors.deadletterqueue.topic.name | STRING | | | medium | cluster-wide | Makes the topic a retry topic: a record that has had all pauses of millrace.retry.pauses.ms is written to the dead-letter topic of this name. An existing ordinary topic takes this key only with pauses. Empty: the last pause repeats.
 millrace.delayed.delivery | BOOLEAN | false | | medium | cluster-wide | Whether consumers get a record only at the time in its header millrace.deliver-at, or after the pause in millrace.deliver-after. Retry topics do that without this key.
 millrace.delayed.max.ms | LONG | 604800000 | [0,...,3153600000000] | medium | cluster-wide | The longest delay that a record's headers may ask for. Retention and compaction stop at the oldest record that waits.
 millrace.delayed.max.records | INT | 1000000 | [0,...,10000000] | medium | cluster-wide | How many records may wait in one partition; more are refused. Each takes up to 80 bytes of memory on every replica.

@@ -199,3 +199,18 @@ test('the time for many resources is proportional to their number, refused here 
     assert.ok(answers.length === count + 1 && answers.slice(0, -1).every(([, code]) => code === POLICY_VIOLATION));
   });
 });
+
+test('a dead-letter topic of a group is refused if brokers would not write to a topic of that name', async () => {
+  const seen: string[][] = [];
+  const groups = ['failed', 'dlq.failed', ''].map((value) => ({
+    resourceType: 32,
+    resourceName: `to ${value}`,
+    configs: [{ name: 'errors.deadletterqueue.topic.name', configOperation: 0, value }],
+  }));
+  await alter(brokerOf(seen), groups);
+  await alter(brokerOf(seen, { 'errors.deadletterqueue.topic.name.prefix': 'fail' }), groups);
+  assert.deepEqual(seen, [
+    ['to dlq.failed', 'to '],
+    ['to failed', 'to '],
+  ]);
+});

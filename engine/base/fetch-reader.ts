@@ -7,6 +7,8 @@ export interface FetchReader {
   readonly brokerEpoch: number;
   /** A client that does not know about reading from followers reads only from leaders (KIP-392). */
   readonly onlyOfLeaders: boolean;
+  /** The client hands control records to its application, as kafka-go and kafka-python before 2.1 do. */
+  readonly exposesControlRecords: boolean;
   /** For a consumer that should read in its own rack: that rack (see `rackHash`); otherwise 0. */
   readonly rack: number;
 }

@@ -340,7 +340,9 @@ export class FetchGroup {
     const isRaw = readsToLogEnd(this.reader);
     if (isRaw) target.set(part.bytes);
     words[at + fetchEntry.chunk] = chunk;
-    words[at + fetchEntry.length] = isRaw ? length : copyVisible(page, part, offset, target, partition.host.checksum);
+    words[at + fetchEntry.length] = isRaw
+      ? length
+      : copyVisible(page, part, offset, target, partition.host.checksum, this.reader.exposesControlRecords);
     if (this.reader.readCommitted && !this.putAborted(at, part.aborted)) this.giveBack(at);
     else partition.host.tier?.served(partition, page, part.nextOffset);
   }
@@ -449,7 +451,8 @@ export class FetchGroup {
         words[at + fetchEntry.chunk] = chunk;
         const delays = readsToLogEnd(this.reader) ? null : partition.delays;
         const { lengthBytes } = result;
-        words[at + fetchEntry.length] = delays?.hide(target, lengthBytes, location.fetchOffset) ?? lengthBytes;
+        words[at + fetchEntry.length] =
+          delays?.hide(target, lengthBytes, location.fetchOffset, this.reader.exposesControlRecords) ?? lengthBytes;
         if (this.isOfFollower) partition.throttle.sent(result.lengthBytes);
         this.tellAborted(at, partition, location, result.nextOffset, finished, again);
         return;

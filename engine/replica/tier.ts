@@ -96,7 +96,16 @@ export function partOf(page: TierPage, offset: number, maxBytes: number, minOneB
 }
 
 /** Copies a part as consumers get it, without records that once waited, and returns its length. */
-export function copyVisible(page: TierPage, part: PagePart, offset: number, target: Uint8Array, checksum: Checksum) {
+export function copyVisible(
+  page: TierPage,
+  part: PagePart,
+  offset: number,
+  target: Uint8Array,
+  checksum: Checksum,
+  exposesControlRecords = false,
+) {
   target.set(part.bytes);
-  return page.hasDelayMarks && target.length > 0 ? hideWaiting(target, offset, checksum) : target.length;
+  return page.hasDelayMarks && target.length > 0
+    ? hideWaiting(target, offset, checksum, exposesControlRecords)
+    : target.length;
 }

@@ -204,6 +204,11 @@ function replicaIdOf(named: number): number {
   return named === readerId.consumer || named === futureReplicaId ? readerId.consumer : readerId.comparer;
 }
 
+/** Neither client names its software. kafka-python 2.0 sends version 4, and the Reader of kafka-go version 10. */
+function mayExposeControlRecords({ version, clientId }: Request): boolean {
+  return version === 4 || (version <= 10 && clientId?.includes('kafka-go') === true);
+}
+
 function readerOf(request: Request, services: BrokerServices): FetchReader {
   const replicaId = replicaIdOf(view.replicaId);
   const isConsumer = replicaId === readerId.consumer;
@@ -215,6 +220,7 @@ function readerOf(request: Request, services: BrokerServices): FetchReader {
     replicaId,
     brokerEpoch: view.replicaEpoch,
     onlyOfLeaders: replicaId >= 0 || (isConsumer && request.version < followersSince),
+    exposesControlRecords: mayExposeControlRecords(request),
     rack: isAware ? rackHash(decodeUtf8(bytes, view.rackIdStart, view.rackIdStart + view.rackIdBytes)) : 0,
   };
 }

@@ -21,6 +21,7 @@ const mostBatchBytes = 16 * 1024 * 1024;
 const roomBytes = 64;
 /** Counting stops here: with one more digit the broker would not know its own header. */
 const mostFailures = 999_999_999_999_999;
+const minusSign = 0x2d;
 
 const names = { ...delayHeader, ...deadLetterHeader };
 type Name = keyof typeof names;
@@ -45,7 +46,7 @@ class Wishes {
       if (name === 'retryNow') this.isRetriedNow = true;
       const isCount = name === 'deliveryCount' && retries !== null;
       if (name !== 'deliverAt' && name !== 'deliverAfter' && !isCount) continue;
-      const value = headerNumber(cursor);
+      const value = name === 'deliverAfter' ? delayIn(cursor) : headerNumber(cursor);
       if (Number.isNaN(value)) {
         return `the header ${names[name]} must be ${isCount ? 'a count' : 'milliseconds'} as text, in up to 15 digits`;
       }
@@ -53,10 +54,20 @@ class Wishes {
       else if (name === 'deliverAt') atMs = value;
       else afterMs = value;
     }
+    if (atMs >= 1e9 && atMs <= nowMs && atMs < 1e10 && atMs * 1000 > nowMs) {
+      return `the header ${names.deliverAt} must be milliseconds, but ${atMs} is a time in seconds`;
+    }
     this.dueMs = Math.max(atMs, afterMs < 0 ? -1 : nowMs + afterMs);
     const delayMs = this.dueMs - nowMs;
     return delayMs > maxDelayMs ? `a delay of ${delayMs} ms is more than millrace.delayed.max.ms, ${maxDelayMs}` : null;
   }
+}
+
+/** Applications subtract the present time from a due time, so a negative delay means that the record is due. */
+function delayIn(cursor: RecordCursor): number {
+  const { bytes, headerValueAt: at, headerValueLength: length } = cursor;
+  if (length < 2 || bytes[at] !== minusSign) return headerNumber(cursor);
+  return Math.min(0, headerNumber({ bytes, headerValueAt: at + 1, headerValueLength: length - 1 }));
 }
 
 /**

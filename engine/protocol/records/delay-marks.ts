@@ -65,7 +65,11 @@ export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
 const mostDigits = 15;
 
 /** The value of the cursor's header as a whole number, without the blanks around it; NaN if it is none. */
-export function headerNumber({ bytes, headerValueAt, headerValueLength }: RecordCursor): number {
+export function headerNumber({
+  bytes,
+  headerValueAt,
+  headerValueLength,
+}: Pick<RecordCursor, 'bytes' | 'headerValueAt' | 'headerValueLength'>): number {
   let [at, end] = [headerValueAt, headerValueAt + headerValueLength];
   while (at < end && isBlank(bytes[at])) at++;
   while (at < end && isBlank(bytes[end - 1])) end--;

@@ -8,6 +8,8 @@ import { delayMarks, hasDelayMark, recordMark } from '../../protocol/records/del
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 
+const maxOffsetDelta = 0x7fff_ffff;
+
 const cursor = new RecordCursor();
 /** The header of the batch that is being changed. */
 const header = new Uint8Array(batchHeaderBytes);
@@ -16,7 +18,12 @@ const header = new Uint8Array(batchHeaderBytes);
  * Makes of whole batches, read from `fetchOffset` on, what a consumer gets: hidden records leave gaps, as in a compacted
  * log. Works in place, and returns the new length, which is never 0.
  */
-export function hideWaiting(bytes: Uint8Array, fetchOffset: number, checksum: Checksum): number {
+export function hideWaiting(
+  bytes: Uint8Array,
+  fetchOffset: number,
+  checksum: Checksum,
+  exposesControlRecords = false,
+): number {
   const walk = walkStored(bytes);
   let to = 0;
   let isLastHidden = false;
@@ -33,9 +40,9 @@ export function hideWaiting(bytes: Uint8Array, fetchOffset: number, checksum: Ch
       to += sizeBytes;
     }
   }
-  if (!isLastHidden) return to;
+  if (!isLastHidden || (exposesControlRecords && to > 0)) return to;
   // It is smaller than any batch with a marked record.
-  const last = placeholder(checksum);
+  const last = placeholder(exposesControlRecords ? fetchOffset - 1 : view.batchLastOffset(header, 0), checksum);
   bytes.set(last, to);
   return to + last.length;
 }
@@ -71,14 +78,20 @@ function copyPlain(bytes: Uint8Array, at: number, to: number, fetchOffset: numbe
 }
 
 /**
- * Stands at the last offset of the batch in `header`, so that the consumer's position passes it. It is the marker of no
- * transaction: every client skips markers, while librdkafka takes an answer with only empty batches for a record that
- * is too large.
+ * A batch that ends at the last offset of the batch in `header`, so that the consumer's position passes it. Its record
+ * is the marker of no transaction, because librdkafka takes a response with only empty batches for a record that is too
+ * large. Clients that do not skip markers get it below their fetch offset, where they skip any record.
  */
-function placeholder(checksum: Checksum): Uint8Array {
-  const baseOffset = view.batchLastOffset(header, 0);
+function placeholder(baseOffset: number, checksum: Checksum): Uint8Array {
   const partitionLeaderEpoch = view.batchPartitionLeaderEpoch(header, 0);
-  return new BatchBuilder({ baseOffset, partitionLeaderEpoch, isControl: true })
+  const batch = new BatchBuilder({ baseOffset, partitionLeaderEpoch, isControl: true })
     .appendControl(view.batchMaxTimestamp(header, 0), controlRecordType.commit, endTxnMarkerValue(0))
     .build(checksum);
+  writeInt32(
+    batch,
+    batchLayout.lastOffsetDelta,
+    Math.min(view.batchLastOffset(header, 0) - baseOffset, maxOffsetDelta),
+  );
+  view.sealBatch(batch, 0, checksum);
+  return batch;
 }

@@ -68,8 +68,8 @@ export class PartitionDelays {
   }
 
   /** Makes the first `lengthBytes` of `bytes` what a consumer gets, and returns their new length. */
-  hide(bytes: Uint8Array, lengthBytes: number, fetchOffset: number): number {
-    return hideWaiting(bytes.subarray(0, lengthBytes), fetchOffset, this.host.checksum);
+  hide(bytes: Uint8Array, lengthBytes: number, fetchOffset: number, exposesControlRecords = false): number {
+    return hideWaiting(bytes.subarray(0, lengthBytes), fetchOffset, this.host.checksum, exposesControlRecords);
   }
 
   /** Counts records that are about to be appended. Returns why they may not be, or null. */

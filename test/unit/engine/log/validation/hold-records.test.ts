@@ -68,7 +68,7 @@ for (const [name, codec] of Object.entries(compressionCodec)) {
 }
 
 test('headers that are no times, and delays beyond the limit, are refused with their records', async () => {
-  const wrong = ['', '5s', '-1', '1.5', '1e3', '1 2', '9'.repeat(16), '\0\0\0\0\0\0\0\x05', null];
+  const wrong = ['', '5s', '--1', '1.5', '1e3', '1 2', '9'.repeat(16), '\0\0\0\0\0\0\0\x05', null];
   const records: SampleRecord[] = [
     { value: 'good', afterMs: 60_000 },
     ...wrong.map((text) => ({ value: 'bad', headers: [['millrace.deliver-after', text] as const] })),
@@ -125,4 +125,12 @@ test('the highest count of failures does not make its batch an ordinary one', as
   const batch = delayedBatch([{ value: 'dead', headers }, { value: 'waits' }], nowMs);
   const { stored, marks } = await accept(batch, { delays: rules });
   assert.deepEqual([marks, hasDelayMark(stored, 0)], [[recordMark.dead, recordMark.waiting], true]);
+});
+
+test('a negative delay is due at once, and a future time in seconds is refused', async () => {
+  const overdue = await accept(delayedBatch([{ value: 'a', afterMs: -250 }], nowMs));
+  assert.deepEqual([overdue.status, overdue.heldCount], ['ok', 0]);
+  const { recordErrors } = await accept(delayedBatch([{ value: 'a', headers: [at(nowMs / 1000 + 30)] }], nowMs));
+  assert.match(recordErrors[0]!.message, /must be milliseconds, but 1700000030 is a time in seconds/);
+  assert.equal((await accept(delayedBatch([{ value: 'a', headers: [at(0)] }], nowMs))).status, 'ok');
 });

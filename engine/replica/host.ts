@@ -50,7 +50,7 @@ export interface DeadLetterSink {
     topic: string,
     sourcePartition: number,
     letters: readonly RecordContent[],
-    done: (problem: string | null) => void,
+    done: (problem: string | null, isTooLarge?: boolean) => void,
   ): void;
 }
 

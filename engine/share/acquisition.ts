@@ -116,16 +116,12 @@ export class Acquisition {
     return span;
   }
 
-  /** Locks the records of a span, and archives those in hidden batches. */
+  /** Locks the records of a span, and archives those that members must not get. */
   private lock(span: Span): void {
     const { spans, batches } = this;
     const { first, last } = span;
-    for (let index = batches.indexOf(first); index < batches.length && batches.firsts[index]! <= last; index++) {
-      if (!batches.areHidden[index]) continue;
-      for (const hidden of spans.between(
-        Math.max(first, batches.firsts[index]!),
-        Math.min(last, batches.lasts[index]!),
-      )) {
+    for (const range of batches.hiddenBetween(first, last)) {
+      for (const hidden of spans.between(...range)) {
         spans.setState(hidden, recordState.archived);
         hidden.isChanged = true;
       }

@@ -21,6 +21,8 @@ export interface Letter {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
+  /** Is written instead if the letter is too large for its topic even when compressed. */
+  readonly withoutRecord?: Letter;
 }
 
 export interface Origin {
@@ -35,17 +37,8 @@ export function letterBytes({ key, value, headers }: Letter): number {
   return 26 + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }
 
-/**
- * The dead letter of one record, with the headers and texts of KIP-1191. It includes `record` if that fits into
- * `maxBytes`; otherwise the headers say where the record is.
- */
-export function deadLetter(
-  origin: Origin,
-  offset: number,
-  of: GivenUp,
-  record: Letter | undefined,
-  maxBytes: number,
-): Letter {
+/** The dead letter of one record, with the headers and texts of KIP-1191. They say where the record is. */
+export function deadLetter(origin: Origin, offset: number, of: GivenUp, record: Letter | undefined): Letter {
   const texts = [
     [deadLetterHeader.topic, origin.topic],
     [deadLetterHeader.partition, origin.partition],
@@ -61,8 +54,7 @@ export function deadLetter(
   const bare = { key: null, value: null, headers };
   if (record === undefined) return bare;
   const kept = record.headers.filter(({ key }) => !ownHeaders.has(decodeUtf8(key, 0, key.length)));
-  const whole = { key: record.key, value: record.value, headers: [...headers, ...kept] };
-  return letterBytes(whole) <= maxBytes ? whole : bare;
+  return { key: record.key, value: record.value, headers: [...headers, ...kept], withoutRecord: bare };
 }
 
 /** The wanted records of the batch at `at`, by offset. Throws if the batch cannot be inflated. */

@@ -12,6 +12,8 @@ export interface ShareSettings {
   readonly backoffMaxMs: number;
   /** Null: records that are given up are only archived. */
   readonly deadLetterTopic: string | null;
+  /** If not, a record is stored as available until its dead letter is written, and a new leader may deliver it again. */
+  readonly storesArchiving: boolean;
   readonly copiesDeadLetters: boolean;
 }
 

@@ -37,6 +37,8 @@ export class SharePartition {
   nextDueMs = Number.POSITIVE_INFINITY;
   /** `takeChanges` has something new. */
   hasChanges = false;
+  /** The log has records that wait for their time. Their offsets are archived, and must not count as locks. */
+  hasDelayedRecords = false;
   private readonly spans: Spans;
   private readonly settings: () => ShareSettings;
 
@@ -171,10 +173,11 @@ export class SharePartition {
   /** The changes since the last call. Call `stored` or `notStored` before the next one. */
   takeChanges(): StateChanges {
     const { spans } = this;
+    const { storesArchiving } = this.settings();
     spans.joinDone();
     const stateBatches: StateBatch[] = [];
     for (const span of spans.list) {
-      if (span.isChanged) stateBatches.push(storedForm(span));
+      if (span.isChanged) stateBatches.push(storedForm(span, storesArchiving));
       span.isChanged = false;
     }
     this.hasChanges = false;
@@ -191,7 +194,7 @@ export class SharePartition {
 
   /** The next changes include everything that the last ones may have had. */
   notStored(): void {
-    for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span).deliveryCount > 0;
+    for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span, true).deliveryCount > 0;
     this.hasChanges = true;
   }
 
@@ -233,13 +236,13 @@ export class SharePartition {
 
   /**
    * How many new records may be handed out. As in Apache Kafka, every offset from the start on counts as a lock. With
-   * pauses the start stands still for long, so finished records do not count then.
+   * pauses the start stands still for long, and delayed records leave long gaps, so finished offsets do not count then.
    */
   private room(): number {
     const { start, end, doneCount } = this.spans;
     const { maxLocks, backoffMs } = this.settings();
     const room = maxLocks - (end - start);
-    return backoffMs === 0 ? room : Math.min(room + doneCount, mostOffsets - (end - start));
+    return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, mostOffsets - (end - start));
   }
 
   /** The limit may have been lowered since the records came back. */
@@ -294,10 +297,12 @@ function isLockedBy(span: Span, memberId: string): boolean {
 }
 
 /** A locked record is stored as it was before its lock. */
-function storedForm({ first, last, state, deliveryCount }: Span): StateBatch {
+function storedForm({ first, last, state, deliveryCount }: Span, storesArchiving: boolean): StateBatch {
   const isLocked = state === recordState.acquired;
   let deliveryState: number = state;
   if (isLocked || state === recordState.paused) deliveryState = recordState.available;
-  else if (state === recordState.deadLetter) deliveryState = recordState.archiving;
+  else if (state === recordState.deadLetter || state === recordState.archiving) {
+    deliveryState = storesArchiving ? recordState.archiving : recordState.available;
+  }
   return { firstOffset: first, lastOffset: last, deliveryState, deliveryCount: deliveryCount - (isLocked ? 1 : 0) };
 }

@@ -23,6 +23,8 @@ const longestSleepMs = 1000;
 /** After a failure: the first pause, and the longest. */
 const firstPauseMs = 50;
 const longestPauseMs = 5000;
+/** A dead letter that is too large for its topic is tried again after this time. Others pass it meanwhile. */
+const oversizedPauseMs = 30_000;
 
 const sentOffsetName = asciiBytes(delayHeader.sentOffset);
 const retryPlaceName = asciiBytes(delayHeader.retryPlace);
@@ -38,7 +40,7 @@ export interface DeliveriesOptions {
   misled(): void;
 }
 
-type Delivered = (problem: string | null) => void;
+type Delivered = (problem: string | null, isTooLarge?: boolean) => void;
 
 /**
  * Delivers the due records of one index, for one epoch of this node as leader, a round at a time. It begins when the
@@ -59,6 +61,7 @@ export class Deliveries {
    * rounds begin with one record after a failure, and double.
    */
   private mostRecords = recordsAtOnce;
+  private oversized: { readonly records: WaitingRecord[]; readonly timer: Timer } | undefined;
   private known: { readonly log: PartitionLog; readonly places: BatchPlaces } | undefined;
 
   constructor(options: DeliveriesOptions) {
@@ -75,6 +78,7 @@ export class Deliveries {
   stop(): void {
     this.isStopped = true;
     this.timer?.cancel();
+    this.oversized?.timer.cancel();
   }
 
   /** The index may have a record that is due earlier. */
@@ -106,15 +110,37 @@ export class Deliveries {
     const { maxMessageBytes, segmentBytes } = target.validation;
     const mostBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
     const taken = index.takeDue(nowMs, this.mostRecords, mostBytes, addedBytes);
-    const delivered: Delivered = (problem) => this.ended(taken, problem);
+    const delivered: Delivered = (problem, isTooLarge) => {
+      if (isTooLarge === true && taken.length === 1) this.postpone(taken[0], problem);
+      else this.ended(taken, problem);
+    };
     if (this.known?.log !== target.log) this.known = { log: target.log, places: new Map() };
     readWaiting(target.log, this.known.places, taken, host.checksum, (error, records) => {
       if (!this.isCurrent) return;
       if (error instanceof LogError && error.reason === 'corrupt') this.options.misled();
       else if (error !== null) delivered(error.message);
       else if (areDead) this.writeLetters(records, delivered);
-      else this.append(records, delivered);
+      else this.append(records, false, delivered);
     });
+  }
+
+  private postpone(record: WaitingRecord, problem: string | null): void {
+    if (!this.isCurrent) return;
+    const { index, host, target } = this.options;
+    host.clientLog.warn(
+      { partition: target.name, offset: record.offset, problem },
+      'a dead letter is too large; it waits',
+    );
+    this.oversized ??= {
+      records: [],
+      timer: host.clock.schedule(oversizedPauseMs, () => {
+        if (this.isCurrent) index.putBack(this.oversized!.records);
+        this.oversized = undefined;
+        this.look();
+      }),
+    };
+    this.oversized.records.push(record);
+    this.ended([], null);
   }
 
   private ended(taken: readonly WaitingRecord[], problem: string | null): void {
@@ -139,8 +165,13 @@ export class Deliveries {
   private writeLetters(records: readonly DueRecord[], delivered: Delivered): void {
     const { target, host } = this.options;
     const deadLetterTopic = target.validation.delays?.retries?.deadLetterTopic ?? '';
-    if (deadLetterTopic === '' || host.deadLetters === undefined) {
-      delivered('the topic names no dead-letter topic');
+    // Without the key the records would stay hidden, and hold retention back, for ever.
+    if (deadLetterTopic === '') {
+      this.append(records, false, delivered);
+      return;
+    }
+    if (host.deadLetters === undefined) {
+      delivered('this node cannot write dead letters');
       return;
     }
     const { topic, partition } = target.identity;
@@ -148,13 +179,13 @@ export class Deliveries {
       const place = { key: retryPlaceName, value: asciiBytes(`${topic}/${partition}/${offset}`) };
       return { key, value, headers: [...headers, place] };
     });
-    host.deadLetters.write(deadLetterTopic, partition, letters, (problem) => {
-      if (problem === null) this.append(records, delivered);
-      else delivered(problem);
+    host.deadLetters.write(deadLetterTopic, partition, letters, (problem, isTooLarge) => {
+      if (problem === null) this.append(records, true, delivered);
+      else delivered(problem, isTooLarge);
     });
   }
 
-  private append(records: readonly DueRecord[], delivered: Delivered): void {
+  private append(records: readonly DueRecord[], areReceipts: boolean, delivered: Delivered): void {
     const { target, queue, index } = this.options;
     target.whenOpen(() => {
       if (!this.isCurrent) return;
@@ -164,7 +195,7 @@ export class Deliveries {
         delivered(null);
         return;
       }
-      const batch = this.batchOf(left);
+      const batch = this.batchOf(left, areReceipts);
       const completed = (_tag: number, code: number): void => delivered(code === 0 ? null : `${errorName(code)}`);
       const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed }, 0);
       append.origin = 'coordinator';
@@ -173,16 +204,16 @@ export class Deliveries {
   }
 
   /** The copies have the time of their delivery, because retention counts from it. */
-  private batchOf(records: readonly DueRecord[]): Uint8Array {
-    const { host, target, areDead } = this.options;
+  private batchOf(records: readonly DueRecord[], areReceipts: boolean): Uint8Array {
+    const { host, target } = this.options;
     const nowMs = Math.floor(host.clock.wallMs());
     const builder = new BatchBuilder({
-      marks: areDead ? delayMarks : batchAttributes.settles,
+      marks: areReceipts ? delayMarks : batchAttributes.settles,
       ...(target.validation.isLogAppendTime ? { logAppendTimeMs: nowMs } : {}),
     });
     for (const { key, value, headers, offset } of records) {
       const sentOffset = { key: sentOffsetName, value: asciiBytes(String(offset)) };
-      if (areDead) builder.append(nowMs, key, emptyBytes, [sentOffset]).markLast(recordMark.receipt);
+      if (areReceipts) builder.append(nowMs, key, emptyBytes, [sentOffset]).markLast(recordMark.receipt);
       else builder.append(nowMs, key, value, [...headers, sentOffset]);
     }
     return builder.build(host.checksum);

@@ -58,7 +58,8 @@ export class DeadLetterSender {
     if (records.count(recordState.deadLetter) === 0 || this.isSending || this.retry !== undefined) return;
     const { deadLetterTopic: topic, copiesDeadLetters } = settings();
     const due = records.deadLetters();
-    if (topic === null) {
+    // A group that reads its own dead-letter topic would get a new letter to reject for each that it rejects.
+    if (topic === null || topic === partition.identity.topic) {
       for (const { first, last } of due) records.archive(first, last);
       this.problem = null;
       resume();
@@ -117,7 +118,7 @@ export class DeadLetterSender {
     let end = 0;
     let room = Math.min(maxBytes, mostBytes);
     for (const [offset, of] of offsetsOf(due, upTo)) {
-      const letter = deadLetter(origin, offset, of, copies.get(offset), maxBytes);
+      const letter = deadLetter(origin, offset, of, copies.get(offset));
       room -= letterBytes(letter);
       if (room < 0 && letters.length > 0) break;
       letters.push(letter);

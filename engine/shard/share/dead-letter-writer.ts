@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Checksum } from '../../base/codec.ts';
+import { type Checksum, type Compression, compressionCodec } from '../../base/codec.ts';
+import type { Logger } from '../../base/logger.ts';
 import { ProduceCall, type ProducePort } from '../../broker/ports.ts';
 import type { InternalTopic } from '../../broker/services.ts';
 import { shardOf } from '../../metadata/columns/placement.ts';
@@ -24,13 +25,15 @@ const nameKey = 'errors.deadletterqueue.topic.name';
 const longestChain = 8;
 
 /** Null: all is committed. Otherwise why not; some of the letters may have been written. */
-export type LettersWritten = (problem: string | null) => void;
+export type LettersWritten = (problem: string | null, isTooLarge?: boolean) => void;
 
 export interface DeadLetterOptions {
   readonly nodeId: number;
   readonly shards: number;
   readonly clock: Clock;
   readonly checksum: Checksum;
+  readonly compression: Compression;
+  readonly logger: Logger;
   readonly metadata: SharedMetadata;
   readonly config: ShardConfig;
   readonly produce: ProducePort;
@@ -59,26 +62,46 @@ export class DeadLetterWriter {
 
   /** The letters of one partition go to one partition, in their order. `done` may be called at once. */
   write(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
-    const { metadata, clock, checksum } = this.options;
-    const topicRow = metadata.topics.findByNameString(topic);
+    const topicRow = this.options.metadata.topics.findByNameString(topic);
     const problem = this.problemOf(topic, topicRow);
     if (problem !== null || letters.length === 0) done(problem);
     else if (topicRow < 0) this.create(topic, done);
-    else {
-      const builder = new BatchBuilder();
-      let room = Math.min(this.maxBytes(topic), mostBatchBytes);
-      for (const letter of letters) {
-        room -= letterBytes(letter);
-        if (room < 0 && builder.recordCount > 0) break;
-        builder.append(clock.wallMs(), letter.key, letter.value, letter.headers);
+    else this.writeBatches(topic, sourcePartition, letters, done);
+  }
+
+  private writeBatches(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
+    const { clock, checksum, compression, logger } = this.options;
+    const maxBytes = this.maxBytes(topic);
+    const builder = new BatchBuilder();
+    let room = Math.min(maxBytes, mostBatchBytes);
+    for (const letter of letters) {
+      room -= letterBytes(letter);
+      if (room < 0 && builder.recordCount > 0) break;
+      builder.append(clock.wallMs(), letter.key, letter.value, letter.headers);
+    }
+    const rest = letters.slice(builder.recordCount);
+    const send = (batch: Uint8Array): void => {
+      const { withoutRecord } = letters[0]!;
+      if (batch.length - batchHeaderBytes <= maxBytes) {
+        this.append(topic, sourcePartition, batch, (problem) => {
+          if (problem !== null || rest.length === 0) done(problem);
+          else this.write(topic, sourcePartition, rest, done);
+        });
+      } else if (withoutRecord === undefined) {
+        done(`a letter of ${batch.length} bytes is larger than max.message.bytes of ${topic}`, true);
+      } else {
+        logger.warn(
+          { topic, bytes: batch.length },
+          'a dead letter has only headers: it is larger than max.message.bytes',
+        );
+        this.write(topic, sourcePartition, [withoutRecord, ...rest], done);
       }
-      const rest = letters.slice(builder.recordCount);
-      const partition = sourcePartition % metadata.topics.partitionCountOf(topicRow);
-      this.append(topicRow, partition, builder.build(checksum), (code) => {
-        if (code !== 0) done(`${topic}-${partition} did not take them: ${errorName(code)}`);
-        else if (rest.length === 0) done(null);
-        else this.write(topic, sourcePartition, rest, done);
-      });
+    };
+    if (builder.sizeBytes - batchHeaderBytes <= maxBytes) send(builder.build(checksum));
+    else {
+      // Its producer may have compressed the record too. All clients can read gzip.
+      const failed = (error: unknown): void => done(`a letter could not be compressed: ${error}`);
+      builder.buildCompressed(checksum, compression, compressionCodec.gzip).then(send, failed);
     }
   }
 
@@ -121,7 +144,20 @@ export class DeadLetterWriter {
     }, failed);
   }
 
-  private append(topicRow: number, partition: number, batch: Uint8Array, done: (code: number) => void): void {
+  private append(topic: string, sourcePartition: number, batch: Uint8Array, done: LettersWritten): void {
+    const { topics } = this.options.metadata;
+    const topicRow = topics.findByNameString(topic);
+    if (topicRow < 0) {
+      done(`the topic ${topic} was deleted`);
+      return;
+    }
+    const partition = sourcePartition % topics.partitionCountOf(topicRow);
+    this.produce(topicRow, partition, batch, (code) => {
+      done(code === 0 ? null : `${topic}-${partition} did not take them: ${errorName(code)}`);
+    });
+  }
+
+  private produce(topicRow: number, partition: number, batch: Uint8Array, done: (code: number) => void): void {
     const { metadata, nodeId, shards, produce, calls } = this.options;
     const { topics, partitions } = metadata;
     const row = topics.partitionRow(topicRow, partition);

@@ -5,6 +5,7 @@ import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { ShareKey, ShareStateClient, StateRead } from '../../protocol/share-state.ts';
 import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { consumerError } from '../../replica/restore.ts';
 import type { Watch } from '../../replica/watches.ts';
 import type { ShareSettings } from '../../share/settings.ts';
 import { SharePartition } from '../../share/share-partition.ts';
@@ -181,7 +182,8 @@ export class LedShare implements FetchSource {
   private stillLeads(): boolean {
     const { partition } = this;
     const hasSkipped = partition.leaderEpoch > this.leaderEpoch + 1;
-    const code = partition.readError(-1) || (hasSkipped ? errorCode.NOT_LEADER_OR_FOLLOWER : 0);
+    const code =
+      partition.readError(-1) || consumerError(partition) || (hasSkipped ? errorCode.NOT_LEADER_OR_FOLLOWER : 0);
     if (code !== 0) this.end({ errorCode: code, errorMessage: null });
     this.leaderEpoch = partition.leaderEpoch;
     return this.outcome === undefined;

@@ -4,11 +4,15 @@ import { readProducerKey } from '../../log/producer-key.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import {
   batchBaseOffset,
+  batchCodec,
   batchIsControl,
   batchIsTransactional,
+  batchLastOffsetDelta,
+  batchRecordCount,
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { Acquired } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import { Batches } from '../../share/batches.ts';
@@ -18,6 +22,8 @@ import type { Page } from './read-page.ts';
 const mostKeptBytes = 64 * 1024 * 1024;
 /** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
 const mostReadingBytes = 32 * 1024 * 1024;
+
+const cursor = new RecordCursor();
 
 /** The read-aheads of a shard. When they hold too much, those that were filled longest ago are emptied. */
 export class ReadAheads {
@@ -106,11 +112,13 @@ export class ReadAhead {
       const last = storedLastOffset(bytes, at);
       // The formats before magic 2 name only their last offset.
       this.batches.add(isOld ? next : batchBaseOffset(bytes, at), last, !isOld && isHidden(bytes, at, page));
+      if (page.hidesControl && !isOld) this.addGaps(bytes, at, next);
       next = last + 1;
       at += batchSizeBytes(bytes, at);
       this.positions.push(base + at);
     }
     this.bytes = base === 0 ? bytes : joinedBytes([this.bytes, bytes]);
+    if (page.hidesControl && next < page.upTo) this.batches.addGap(next, page.upTo - 1);
     this.upTo = page.upTo;
     this.all.note(this, this.bytes.buffer.byteLength);
   }
@@ -145,6 +153,19 @@ export class ReadAhead {
     return parts.length === 0 && tail.length * 8 >= bytes.buffer.byteLength ? tail : joinedBytes([...parts, tail]);
   }
 
+  /** Notes the offsets from `from` to the end of the batch at `at` that have no record. */
+  private addGaps(bytes: Uint8Array, at: number, from: number): void {
+    let next = from;
+    const reach = (offset: number): void => {
+      if (offset > next) this.batches.addGap(next, offset - 1);
+      next = Math.max(next, offset + 1);
+    };
+    // The broker stores batches with delayed records uncompressed.
+    const hasGaps = batchCodec(bytes, at) === 0 && batchRecordCount(bytes, at) <= batchLastOffsetDelta(bytes, at);
+    if (!hasGaps) reach(batchBaseOffset(bytes, at));
+    else for (cursor.openBatch(bytes, at); cursor.next(); ) reach(cursor.offset);
+  }
+
   /** `orFrom`: where it begins if nothing stays. */
   private keepFrom(offset: number, orFrom: number): void {
     const { batches, positions } = this;
@@ -153,10 +174,7 @@ export class ReadAhead {
     this.upTo = offset < this.upTo ? this.upTo : orFrom;
     this.bytes = first === batches.length ? emptyBytes : this.bytes.subarray(positions[first]);
     this.positions = positions.slice(first).map((position) => position - positions[first]!);
-    this.batches = new Batches();
-    for (let index = first; index < batches.length; index++) {
-      this.batches.add(batches.firsts[index]!, batches.lasts[index]!, batches.areHidden[index]!);
-    }
+    this.batches = batches.from(offset);
   }
 }
 

@@ -52,6 +52,7 @@ export class RecordDealer {
   deal(): boolean {
     const { records, queue, partition, clock } = this.options;
     const { logStartOffset } = partition.log;
+    records.hasDelayedRecords = partition.delays !== null;
     if (logStartOffset > records.startOffset) records.skip(records.startOffset, logStartOffset);
     for (let index = 0, reads = 0; !this.isReading && index < queue.seats.length; ) {
       const seat = queue.seats[index]!;

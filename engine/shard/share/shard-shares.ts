@@ -209,10 +209,12 @@ function brokerCalls({ start, environment, config, logIn, cluster }: ShardShares
 
 function deadLetterWriter(options: ShardSharesOptions, calls: BrokerCalls | undefined): DeadLetterWriter {
   const { start, environment, replicas, config, produce, forwarder } = options;
-  const { clock, checksum, decodeOverrides } = environment;
+  const { clock, checksum, compression, decodeOverrides } = environment;
   const { metadata } = replicas;
   return new DeadLetterWriter({
     ...{ nodeId: start.nodeId, shards: start.shards, clock, checksum, metadata, config, produce, calls },
+    compression,
+    logger: environment.clientLog,
     overridesOf: (topicRow) => decodeOverrides(metadata.topics.configOf(topicRow)),
     createTopic: (topic) => createInternalTopic(topic, forwarder),
   });

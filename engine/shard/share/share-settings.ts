@@ -1,4 +1,5 @@
 import { configResourceType } from '../../metadata/config/codes.ts';
+import { trim } from '../../metadata/config/types.ts';
 import { durationSeconds } from '../../metadata/config/validators.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
@@ -6,8 +7,8 @@ import type { ShareSettings } from '../../share/settings.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
-/** From this level of share.version on there are dead letters (KIP-1191). */
-const deadLettersSince = 2;
+/** From this level of share.version on all brokers know the state of records that become dead letters (KIP-1191). */
+const archivingSince = 2;
 
 type Own = ReadonlyMap<string, string>;
 const none: Own = new Map();
@@ -79,7 +80,8 @@ function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): Sh
     reset: resetOf(textOf('share.auto.offset.reset') ?? 'latest'),
     backoffMs,
     backoffMaxMs: Math.max(backoffMs, Number(own.get('millrace.share.retry.backoff.max.ms') ?? 60_000)),
-    deadLetterTopic: (shareVersion >= deadLettersSince && textOf('errors.deadletterqueue.topic.name')) || null,
+    deadLetterTopic: trim(own.get('errors.deadletterqueue.topic.name') ?? '') || null,
+    storesArchiving: shareVersion >= archivingSince,
     copiesDeadLetters: textOf('errors.deadletterqueue.copy.record.enable')?.toLowerCase() === 'true',
   };
 }

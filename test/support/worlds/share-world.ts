@@ -12,6 +12,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import { progressField, type ShareProgress } from '#engine/protocol/share-progress.ts';
 import { type StateSummary, shareStateTopic } from '#engine/protocol/share-state.ts';
 import { Writer } from '#engine/protocol/writer.ts';
+import type { Partition } from '#engine/replica/partition.ts';
 import { fetchMessage, produceMessage, versions } from '../clients/messages.ts';
 import { type Call, ShareMember } from '../clients/share-member.ts';
 import { requestFrame } from '../clients/test-connection.ts';
@@ -68,12 +69,13 @@ export class ShareWorld {
     configs = {} as Configs,
     topicConfigs = {} as Configs,
     startOffset = 0,
+    shareVersion = 2,
   } = {}): Promise<ShareWorld> {
     const world = new ShareWorld(shards, partitions, topicConfigs);
     const cluster = {
       clusterId: 'test',
       brokers: [],
-      features: [{ name: 'share.version', level: 2 }],
+      features: [{ name: 'share.version', level: shareVersion }],
       featuresEpoch: 1,
     };
     for (const shard of world.group.shards) shard.recover();
@@ -134,6 +136,22 @@ export class ShareWorld {
     const config = encodeTopicConfig(new Map(Object.entries(configs)));
     const state = partitionState({ leader: 1, replicas: [1], isr: [1], directories: [firstDirectory] });
     this.group.metadata.createTopic({ name, id, isInternal: false, config }, new Array(partitions).fill(state));
+  }
+
+  /** Sets all configs of a topic. */
+  configureTopic(name: string, configs: Configs): Promise<void> {
+    const row = this.columns.topics.findByNameString(name);
+    this.group.metadata.setConfig(row, encodeTopicConfig(new Map(Object.entries(configs))), 1);
+    return this.apply({ topicConfigs: [row] });
+  }
+
+  /** Partition 0 of the queue, in a world with one shard. */
+  partition(): Partition {
+    const { topics } = this.columns;
+    const topicRow = topics.findByNameString(queue.name);
+    const found = this.group.shards[0]!.replicas.find(topics.partitionRow(topicRow, 0), topics.generationOf(topicRow));
+    assert.ok(typeof found !== 'number');
+    return found;
   }
 
   member(memberId: string, shard = 0): ShareMember & { readonly client: FakeClient } {

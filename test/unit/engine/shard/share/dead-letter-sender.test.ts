@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -10,7 +11,9 @@ import { DeadLetterWriter } from '#engine/shard/share/dead-letter-writer.ts';
 import { recordsIn } from '#engine/share/dead-letters.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { delayedBatch } from '../../../../support/samples/delayed-batches.ts';
+import { until } from '../../../../support/nodes/until.ts';
+import { delayedBatch, seenIn } from '../../../../support/samples/delayed-batches.ts';
+import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { queue, ShareWorld } from '../../../../support/worlds/share-world.ts';
 
 const { accept, release, reject } = acknowledgeType;
@@ -31,6 +34,16 @@ async function lettersIn(world: ShareWorld, partition = 0): Promise<Record<strin
     value: text(value),
     ...Object.fromEntries(headers.map((one) => [text(one.key)!.replace('__dlq.errors.', ''), text(one.value)])),
   }));
+}
+
+const incompressible = (): string => randomBytes(1500).toString('base64');
+
+/** Compression is done outside the shards, in real time. */
+function untilLetters(world: ShareWorld, count: number): Promise<unknown> {
+  return until(async () => {
+    await world.pass(100);
+    return new Set((await lettersIn(world)).map((letter) => JSON.stringify(letter))).size >= count;
+  }, 'the letters are written');
 }
 
 function batchOf(world: ShareWorld, values: readonly string[]): BatchBuilder {
@@ -77,6 +90,7 @@ test('a dead letter goes to the leader of its topic on another broker, and count
   let isReachable = false;
   const writer = new DeadLetterWriter({
     ...{ nodeId: 1, shards: 1, clock: here.group.clock, checksum, metadata: replicas.metadata, config },
+    ...{ compression, logger: new MemoryLogger() },
     produce: { start: () => assert.fail('the topic is not led here') },
     overridesOf: () => new Map(Object.entries(enabled)),
     createTopic: () => assert.fail('the topic exists'),
@@ -99,20 +113,21 @@ test('a dead letter goes to the leader of its topic on another broker, and count
   assert.deepEqual(asked, new Array(3).fill([2, -1]));
 });
 
-test('a dead letter copies its record, also from a compressed batch, unless the topic has no room for it', async () => {
+test('a dead letter copies its record, also from a compressed batch, unless it is too large even when compressed', async () => {
   const world = await ShareWorld.start({ configs: copying });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
   await world.produce(
     await batchOf(world, ['one', 'two']).buildCompressed(checksum, compression, compressionCodec.gzip),
   );
-  await world.produce(batchOf(world, ['x'.repeat(1000), ...'abcdefgh']).build(checksum));
+  await world.produce(batchOf(world, [incompressible(), 'x'.repeat(5000), ...'abcdefgh']).build(checksum));
   const member = world.member('a');
   await member.take(waiting);
-  await member.settle([0, 0, accept], [1, 10, reject]);
+  await member.settle([0, 0, accept], [1, 11, reject]);
+  await untilLetters(world, 11);
   const letters = await lettersIn(world);
   assert.deepEqual(
     letters.map(({ value }) => value),
-    ['two', null, ...'abcdefgh'],
+    ['two', null, 'x'.repeat(5000), ...'abcdefgh'],
   );
   assert.deepEqual([letters[0]!.key, letters[0]!.trace, letters[0]!.offset], ['k', 't', '1']);
   assert.equal(letters[0]!['millrace.retry.place'], undefined, 'a producer chose the topic for a replay');
@@ -150,7 +165,7 @@ test('a topic that has not agreed gets no dead letters, and they are archived wh
   await member.take(waiting);
   await world.configure(bare);
   await member.settle([0, 0, reject]);
-  const problems = { [topic]: /does not have errors.dead/, jobs: /does not begin with dlq\./, __x: /internal topic/ };
+  const problems = { [topic]: /does not have errors.dead/, other: /does not begin with dlq\./, __x: /internal topic/ };
   for (const [name, problem] of Object.entries(problems)) {
     await world.configure({ 'errors.deadletterqueue.topic.name': name });
     await world.pass(5_000);
@@ -162,33 +177,40 @@ test('a topic that has not agreed gets no dead letters, and they are archived wh
   assert.equal((await world.stored()).startOffset, 1);
 });
 
-test('a dead letter does not copy a record that waits for its time between two that were given up', async () => {
+test('a record that waits for its time between two that were given up is not locked, and gets no dead letter', async () => {
   const world = await ShareWorld.start({ configs: copying, topicConfigs: { 'millrace.delayed.delivery': 'true' } });
   world.createTopic(topic, enabled);
-  for (const record of [{ value: 'one' }, { value: 'early', afterMs: 3_600_000 }, { value: 'two' }]) {
-    await world.produce(delayedBatch([record], world.group.clock.wallMs()));
+  const records = [{ value: 'one' }, { value: 'early', afterMs: 3_600_000 }, { value: 'two' }];
+  for (const batch of [...records.map((record) => [record]), records]) {
+    await world.produce(delayedBatch(batch, world.group.clock.wallMs()));
   }
   const member = world.member('a');
   for (const count of [1, 2]) {
-    assert.equal(await member.take(waiting), `0-2x${count}`);
+    assert.equal(await member.take(waiting), `0-0x${count} 2-3x${count} 5-5x${count}`);
     await world.pass(30_000);
   }
   assert.deepEqual(
-    (await lettersIn(world)).flatMap(({ value }) => value ?? []),
-    ['one', 'two'],
+    (await lettersIn(world)).map(({ value }) => value),
+    ['one', 'two', 'one', 'two'],
   );
 });
 
-test('a retry topic does not write its dead letters over and over because a later one is refused', async () => {
+test('a letter that is too large waits alone, and those before it are not written over and over', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
+  const large = incompressible();
   const values = Array.from({ length: 40 }, (_, index) => `v${index}`);
-  const records = [...values, 'x'.repeat(1000)].map((value) => ({ value }));
+  const records = [...values, large, 'behind'].map((value) => ({ value }));
   await world.produce(delayedBatch(records, world.group.clock.wallMs()));
-  for (let round = 0; round < 100; round++) await world.pass(100);
+  await untilLetters(world, 41);
+  for (let round = 0; round < 100; round++) await world.pass(1000);
   const written = (await lettersIn(world)).map(({ value }) => value);
-  assert.deepEqual([...new Set(written)], values);
+  assert.deepEqual([...new Set(written)], [...values, 'behind']);
   assert.ok(written.length <= 3 * values.length, `${written.length} letters`);
+  assert.equal(world.partition().delays!.deadCount, 1);
+  await world.configureTopic(topic, enabled);
+  await untilLetters(world, 42);
+  assert.equal((await lettersIn(world)).at(-1)!.value, large);
 });
 
 test('dead-letter topics that name each other in a circle get no letters', async () => {
@@ -201,4 +223,41 @@ test('dead-letter topics that name each other in a circle get no letters', async
   await member.settle([0, 0, reject]);
   await world.pass(5_000);
   assert.match((await world.progress())!.deadLetterProblem!, /leads from dlq.jobs in a circle/);
+});
+
+test('dead letters that wait in a retry topic are delivered there when its key is removed', async () => {
+  const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
+  await world.produce(delayedBatch([{ value: 'one' }, { value: 'two' }], world.group.clock.wallMs()));
+  const visible = async () => seenIn(await world.read(queue.name), 0).records.map(({ value }) => value);
+  for (let round = 0; round < 5; round++) await world.pass(1000);
+  assert.deepEqual(await visible(), []);
+  await world.configureTopic(queue.name, {});
+  for (let round = 0; round < 20; round++) await world.pass(1000);
+  assert.deepEqual(await visible(), ['one', 'two']);
+  assert.equal(world.partition().delays!.deadCount, 0);
+});
+
+test('a group that reads its own dead-letter topic makes no new letters', async () => {
+  const world = await ShareWorld.start({ configs: { 'errors.deadletterqueue.topic.name': queue.name } });
+  await world.produce(1);
+  const member = world.member('a');
+  await member.take(waiting);
+  await member.settle([0, 0, reject]);
+  await world.pass(1000);
+  assert.deepEqual([(await world.stored()).startOffset, world.partition().log.logEndOffset], [1, 1]);
+});
+
+test('at share.version 1 a rejected record gets its dead letter, and is stored as available until then', async () => {
+  const world = await ShareWorld.start({ configs: copying, shareVersion: 1 });
+  await world.produce(batchOf(world, ['one']).build(checksum));
+  const member = world.member('a');
+  await member.take(waiting);
+  await member.settle([0, 0, reject]);
+  await world.lead(queue.name, 2, 1);
+  await world.lead(queue.name, 1, 2);
+  assert.equal(await member.take(waiting), '0-0x2');
+  world.createTopic(topic, enabled);
+  await member.settle([0, 0, reject]);
+  await untilLetters(world, 1);
+  assert.deepEqual([(await lettersIn(world))[0]!.value, (await world.stored()).startOffset], ['one', 1]);
 });

@@ -1,6 +1,7 @@
 /** ShareFetch and ShareAcknowledge on whole shards in memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { restoreKey } from '#engine/base/restore.ts';
 import { entityOf } from '#engine/metadata/client-quotas.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -12,6 +13,7 @@ import { utf8 } from '#engine/protocol/utf8-bytes.ts';
 import { checksum } from '#native/checksum.ts';
 import { recordsIn } from '../../../../support/clients/messages.ts';
 import { rangesOf } from '../../../../support/clients/share-member.ts';
+import { delayedBatch } from '../../../../support/samples/delayed-batches.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { queue, ShareWorld } from '../../../../support/worlds/share-world.ts';
 
@@ -331,4 +333,27 @@ test('a forgotten partition is not fetched any more, and its locks end with the 
   assert.equal(await member.take({ forgottenTopicsData: [{ topicId: queue.id, partitions: [0] }] }), '');
   await member.close();
   assert.equal(await world.member('b').take(waiting), '0-0x2 1-1x1');
+});
+
+test('records that wait for their time do not count as locks', async () => {
+  const world = await ShareWorld.start({ topicConfigs: { 'millrace.delayed.delivery': 'true' } });
+  const nowMs = world.group.clock.wallMs();
+  const [busy, idle] = [world.member('a'), world.member('b')];
+  await world.produce(1);
+  assert.equal(await busy.take(waiting), '0-0x1');
+  const later = new Array(1250).fill({ value: 'tomorrow', afterMs: 86_400_000 });
+  await world.produce(delayedBatch(later, nowMs));
+  await world.produce(delayedBatch([...later, { value: 'urgent' }], nowMs));
+  assert.equal(await idle.take(strict(1)), '2501-2501x1');
+  assert.equal((await world.progress())!.lockedCount, 2);
+});
+
+test('share consumers get nothing from a topic while it is restored', async () => {
+  const world = await ShareWorld.start();
+  await world.produce(2);
+  await world.configureTopic(queue.name, { [restoreKey]: 'a backup' });
+  const member = world.member('a');
+  assert.equal(await member.take(waiting), 'OFFSET_NOT_AVAILABLE');
+  await world.configureTopic(queue.name, {});
+  assert.equal(await member.take(waiting), '0-1x1');
 });

@@ -29,6 +29,7 @@ const properties = {
   'super.users': 'User:admin',
   'group.share.min.heartbeat.interval.ms': '50',
   'group.share.heartbeat.interval.ms': '50',
+  'group.share.assignment.interval.ms': '0',
   'millrace.http.listeners': root,
   'millrace.http.editors': 'User:admin',
 };

@@ -1,0 +1,103 @@
+/** What `millrace dlq` must do, in terms of the records that really failed. It knows no hashes and no timestamps. */
+
+/** `copies` and `bare` are share groups, with and without copies in their letters. Each kind has its own target. */
+export const kinds = ['copies', 'bare', 'retry'] as const;
+export type Kind = (typeof kinds)[number];
+
+/** One record in one log. A replayed record is another one with the same value. */
+export interface Failure {
+  readonly kind: Kind;
+  readonly value: string;
+  /** Where it failed. A recreated topic uses the same places again. */
+  readonly place: string;
+  isStored: boolean;
+  /** A producer wrote its letter, which names a topic that does not feed the dead-letter topic. */
+  readonly isForged: boolean;
+}
+
+export interface Letter {
+  readonly failure: Failure;
+  readonly partition: number;
+  readonly offset: number;
+  /** Steps of the model's clock. */
+  readonly writtenAt: number;
+  replayedAt: number | null;
+}
+
+export interface Selection {
+  readonly only?: Letter | undefined;
+  readonly kind?: Kind | undefined;
+  readonly again?: boolean | undefined;
+}
+
+export const placeOf = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>): string =>
+  `${partition}:${offset}`;
+
+/** Null: their source has lost the record, and the letters look alike, with equal copies. */
+function isSameRecord(a: Letter, b: Letter): boolean | null {
+  if (a === b) return true;
+  const [first, second] = (a.writtenAt < b.writtenAt ? [a, b] : [b, a]).map(({ failure }) => failure);
+  if (second.isStored) return first === second;
+  const looksAlike = first.kind === second.kind && first.place === second.place && first.value === second.value;
+  return looksAlike && first.kind !== 'bare' ? null : false;
+}
+
+export class LetterModel {
+  /** By partition, then by offset. */
+  letters: Letter[] = [];
+  /** The kinds whose topic exists and, for a share group, has been read by it. */
+  readonly confirmed = new Set<Kind>(['retry']);
+  private clock = 0;
+
+  add(failure: Failure, partition: number, offset: number): void {
+    this.letters.push({ failure, partition, offset, writtenAt: ++this.clock, replayedAt: null });
+    this.letters.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
+  }
+
+  /** When the letter or a duplicate was last replayed. */
+  replayedAt(letter: Letter): number | null {
+    const times = this.letters.flatMap((sent) => {
+      const at = sent.replayedAt;
+      return at !== null && (isSameRecord(sent, letter) ?? letter.writtenAt < at) ? at : [];
+    });
+    return times.length === 0 ? null : Math.max(...times);
+  }
+
+  isReplayed(letter: Letter): boolean {
+    return this.replayedAt(letter) !== null;
+  }
+
+  isRefused({ failure }: Letter): boolean {
+    return failure.isForged || !this.confirmed.has(failure.kind);
+  }
+
+  list(kind?: Kind): Letter[] {
+    const own = this.letters.filter(({ failure }) => kind === undefined || failure.kind === kind);
+    const hides = (a: Letter, b: Letter) => isSameRecord(a, b) !== false && this.isReplayed(a) === this.isReplayed(b);
+    return own.filter((letter, index) => !own.slice(0, index).some((earlier) => hides(earlier, letter)));
+  }
+
+  replay({ only, kind, again = false }: Selection) {
+    const outcome = { sent: [] as Letter[], alreadyReplayed: 0, gone: [] as string[], skipped: [] as string[] };
+    for (const letter of only === undefined ? this.list(kind) : [only]) {
+      if (this.isReplayed(letter) && !again) outcome.alreadyReplayed += 1;
+      else if (letter.failure.kind === 'bare' && !letter.failure.isStored) outcome.gone.push(placeOf(letter));
+      else if (this.isRefused(letter)) outcome.skipped.push(placeOf(letter));
+      else outcome.sent.push(letter);
+    }
+    for (const letter of outcome.sent) letter.replayedAt = ++this.clock;
+    return outcome;
+  }
+
+  /** Returns how many letters are deleted. What was replayed stays so when its duplicate is deleted. */
+  purge(onlyReplayed: boolean): number {
+    const before = this.letters;
+    const times = before.map((letter) => this.replayedAt(letter));
+    for (const [index, letter] of before.entries()) letter.replayedAt = times[index];
+    const stops = onlyReplayed ? before.filter(({ replayedAt }) => replayedAt === null) : [];
+    this.letters = before.filter((each) =>
+      stops.some((at) => at.partition === each.partition && at.offset <= each.offset),
+    );
+    return before.length - this.letters.length;
+  }
+}

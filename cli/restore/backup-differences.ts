@@ -37,7 +37,7 @@ export async function earlierStates(
   }
   for (const [{ id, takenAtMs }, own] of Map.groupBy(older, ({ manifest }) => manifest)) {
     const newer = all.filter((topic) => timeOf(topic) > takenAtMs);
-    const needsFlag = await hasTransactions(topics, newer);
+    const needsFlag = (await hasTransactions(topics, own)) && (await hasTransactions(topics, newer));
     const state = `backup ${id} ends at ${timeText(takenAtMs)}, ${atMs === null ? 'before the others' : 'before --at'}, and the topic comes back as it was then`;
     const split = `. Later transactions are restored only in ${some(newer.map(({ entry }) => entry.name))}`;
     const text = needsFlag ? state + split : state;

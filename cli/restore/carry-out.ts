@@ -13,6 +13,8 @@ import { createTopic, openTopics } from './target.ts';
 export interface RestoreOutcome {
   readonly topicIds: ReadonlyMap<PlannedTopic, string>;
   readonly pins: readonly string[];
+  /** What the cluster has refused although the rest works, in sentences. */
+  readonly warnings: readonly string[];
   /** What does not work although everything was done, in sentences. */
   readonly problems: readonly string[];
 }
@@ -53,10 +55,14 @@ export async function carryOut(
       : [];
   });
   for (const some of inPieces(starts)) await patiently(() => client.admin.deleteRecords(some));
-  await inParallel(plan.groups, requestsAtOnce, (group) => restoreGroup(client, group));
+  const warnings: string[] = [];
+  await inParallel(plan.groups, requestsAtOnce, async (group) => {
+    const warning = await restoreGroup(client, group);
+    if (warning !== null) warnings.push(warning);
+  });
   await openTopics(client, plan.topics);
   watcher.closed(false);
   const problems = await tryReading(client, plan);
   await restoreAccess(client, plan.access);
-  return { topicIds, pins, problems };
+  return { topicIds, pins, warnings, problems };
 }

@@ -4,9 +4,10 @@ import { alterConfigs } from '../../client/alter-configs.ts';
 import { byTopic } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { refuseError } from '../../client/errors.ts';
+import { KafkaError, refuseError } from '../../client/errors.ts';
 import { setShareGroupOffsets } from '../../client/share-groups.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import type { GroupOffset } from '../backup/manifest.ts';
 import type { Position } from './commits.ts';
 import { patiently } from './leader.ts';
@@ -22,6 +23,7 @@ export interface PlannedGroup {
 
 /** Later versions name topics by their ids. */
 const lastCommitWithNames = 9;
+const deadLetterKey = 'errors.deadletterqueue.topic.name';
 
 /** Adds a group's position in the restored topic of this name, whose partition ends at `endOffset`. Pure. */
 export function addOffset(planned: Map<string, PlannedGroup>, position: Position, topic: string, endOffset: number) {
@@ -48,16 +50,31 @@ export async function activeGroups(client: Client, groups: readonly PlannedGroup
   return [...wanted.intersection(new Set(active.map(({ groupId }) => groupId)))].sort();
 }
 
-/** Keys that the group has by now stay as they are. The coordinator refuses offsets if the group has members. */
-export async function restoreGroup(client: Client, { name, isShare, configs, offsets }: PlannedGroup): Promise<void> {
-  const set = new Map(Object.entries(configs));
-  if (set.size > 0) {
-    const resource = { type: resourceType.group, name };
-    const [present] = await describeConfigs(client, [resource]);
-    for (const each of present!) if (each.configSource === configSource.group) set.delete(each.name);
-    await alterConfigs(client, resource, { set });
-  }
+/** Returns a warning, or null. The coordinator refuses offsets if the group has members. */
+export async function restoreGroup(client: Client, group: PlannedGroup): Promise<string | null> {
+  const { name, isShare, offsets } = group;
+  const warning = await restoreConfigs(client, group);
   if (offsets.length > 0) await patiently(() => (isShare ? setShareGroupOffsets : commit)(client, name, offsets));
+  return warning;
+}
+
+/** Keys that the group has by now stay as they are. */
+async function restoreConfigs(client: Client, { name, configs }: PlannedGroup): Promise<string | null> {
+  const set = new Map(Object.entries(configs));
+  if (set.size === 0) return null;
+  const resource = { type: resourceType.group, name };
+  const [present] = await describeConfigs(client, [resource]);
+  for (const each of present!) if (each.configSource === configSource.group) set.delete(each.name);
+  try {
+    await alterConfigs(client, resource, { set });
+    return null;
+  } catch (error) {
+    // The old cluster may have allowed another prefix, or may not have checked the name.
+    const isInvalid = error instanceof KafkaError && error.code === errorCode.INVALID_CONFIG;
+    if (!isInvalid || !set.delete(deadLetterKey)) throw error;
+    await alterConfigs(client, resource, { set });
+    return `Group ${name} has no dead-letter topic, because the cluster refuses ${deadLetterKey}=${configs[deadLetterKey]}: ${error.message}`;
+  }
 }
 
 async function commit(client: Client, group: string, offsets: readonly PlannedOffset[]): Promise<void> {

@@ -109,7 +109,7 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
     ...(await displacedBackup(place, ids, choice, options.topics)),
     ...choice.differences.filter(({ topic }) => !skipped.has(topic!)),
     ...(await earlierStates(records.topics, atMs)),
-    ...chosen.flatMap((each) => topicDifferences(each, records.topics.get(each)!, atMs)),
+    ...topicDifferences(records.topics, atMs),
   ];
   backupWarnings(chosen, differences, notes);
   const usesTransactions = () => hasTransactions(records.topics, chosen);

@@ -55,6 +55,7 @@ export class RestoreReport {
     for (const pin of outcome.pins) this.say(`Pin ${pin} keeps its backup until \`millrace backup prune --unpin\`.`);
     const seconds = ((performance.now() - this.beganMs) / 1000).toFixed(1);
     this.say(`Restored ${contentsText(plan)} in ${seconds} s; ${bytesText(outcome.copiedBytes)} were copied.`);
+    for (const warning of outcome.warnings) this.say(`Warning: ${warning}`);
     for (const problem of outcome.problems) this.say(problem);
     if (outcome.problems.length > 0) this.context.status = 1;
   }

@@ -3,14 +3,28 @@ import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
 import { some } from './notes.ts';
-import type { PartitionRecords } from './records.ts';
+import type { PartitionRecords, PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 
 /** A producer may hold a record this long before it is written. */
 const usualDelayMs = 1000;
 
 /** `atMs` is null for the newest state. */
-export function topicDifferences(topic: ChosenTopic, partitions: readonly PartitionRecords[], atMs: number | null) {
+export function topicDifferences(topics: PlannedRecords['topics'], atMs: number | null): RestoreDifference[] {
+  const areAllEmpty = topics.values().every(isEmpty);
+  return [...topics].flatMap(([topic, partitions]) => differencesOf(topic, partitions, atMs, areAllEmpty));
+}
+
+function isEmpty(partitions: readonly PartitionRecords[]): boolean {
+  return partitions.every(({ cut, records }) => cut.endOffset <= records.history.startOffset);
+}
+
+function differencesOf(
+  topic: ChosenTopic,
+  partitions: readonly PartitionRecords[],
+  atMs: number | null,
+  areAllEmpty: boolean,
+) {
   const isBetween = atMs !== null && atMs < topic.manifest.takenAtMs;
   const rules = isBetween ? [...recordRules(topic), damageRule] : [damageRule];
   const found = rules.flatMap(({ kind, needsFlag, detail, text }): RestoreDifference[] => {
@@ -19,7 +33,8 @@ export function topicDifferences(topic: ChosenTopic, partitions: readonly Partit
     const where = { topic: topic.entry.name, partitions: details.map(([partition]) => partition) };
     return [{ kind, ...where, needsFlag, text: text(some(details.map(([, own]) => String(own)))) }];
   });
-  return isBetween ? [...found, ...emptiness(topic, partitions), ...settingChanges(topic, partitions.length)] : found;
+  if (!isBetween) return found;
+  return [...found, ...emptiness(topic, partitions, areAllEmpty), ...settingChanges(topic, partitions.length)];
 }
 
 interface Rule {
@@ -106,12 +121,15 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
   ];
 }
 
-/** A mistyped year must not pass for an empty topic. */
-function emptiness({ entry, before }: ChosenTopic, partitions: readonly PartitionRecords[]): RestoreDifference[] {
-  const isEmpty = partitions.every(({ cut, records }) => cut.endOffset <= records.history.startOffset);
-  if (before !== null || !isEmpty || entry.sizeBytes === 0) return [];
+/** A mistyped year must not pass for an empty topic. The time is plausible if another topic has records by then. */
+function emptiness(
+  { entry, before }: ChosenTopic,
+  partitions: readonly PartitionRecords[],
+  needsFlag: boolean,
+): RestoreDifference[] {
+  if (before !== null || !isEmpty(partitions) || entry.sizeBytes === 0) return [];
   const text = 'the backup has records, but none from that time or before, so the topic will be empty';
-  return [{ kind: 'empty', topic: entry.name, needsFlag: true, text }];
+  return [{ kind: 'empty', topic: entry.name, needsFlag, text }];
 }
 
 /** Backups know the configuration and the number of partitions only at their own times. */

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { restoreGroup } from '../../../cli/restore/groups.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
+import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { deleteGroup, groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
 import { readStored } from '../../../client/read-stored.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
@@ -157,5 +158,54 @@ export function testDamageAndNotes(stage: () => Stage): void {
     const { backUp, restore } = await begin(stage(), 'checked', { 'confluent.value.schema.validation': 'true' });
     await backUp();
     assert.match(await restore('--as renamed --dry-run'), /only with a schema of renamed-value/);
+  });
+}
+
+export function testNeedOfFlag(stage: () => Stage): void {
+  test('an empty or older topic beside another needs the flag only if a transaction may be split', async () => {
+    const { client, millrace } = stage();
+    const { place, write } = await begin(stage(), 'pair-early');
+    await client.admin.createTopic({ name: 'pair-late', partitions: 1 });
+    const backUp = (topics: string) => millrace(`backup create --to ${place} --topics ${topics}`);
+    const restore = (more: string, status = 0) =>
+      millrace(`backup restore --from ${place} --topics pair-* ${more}`, status);
+    const transact = async (topic: string) => {
+      const raw = new RawProducer(client, topic, topic);
+      const identity = await eventually(() => raw.init().then((given) => given.errorCode === 0 && given));
+      await raw.write(identity, 0, 0);
+      await raw.end(identity, true);
+      await until(async () => (await raw.state()).startsWith('Complete'));
+    };
+    await write('a');
+    const time = await moment();
+    await transact('pair-late');
+    await backUp('pair-*');
+    await backUp('pair-late');
+    const second = join(place, '..', 'backups-of-split');
+    await transact('pair-early');
+    for (const topics of ['pair-*', 'pair-late']) await millrace(`backup create --to ${second} --topics ${topics}`);
+    for (const name of ['pair-early', 'pair-late']) await client.admin.deleteTopic(name);
+
+    const split = await millrace(`backup restore --from ${second} --topics pair-*`, 1);
+    assert.match(split, /Difference: Topic pair-early: .*Later transactions are restored only in pair-late/);
+    const older = await restore('--dry-run');
+    assert.match(older, /Note: Topic pair-early: backup \S+ ends at/);
+    assert.doesNotMatch(older, /accept-differences/);
+    assert.match(await restore(`--at ${time}`), /Note: Topic pair-late: .*none from that time or before/);
+    assert.deepEqual([await valuesOf(client, 'pair-early'), await valuesOf(client, 'pair-late')], [['a'], []]);
+  });
+
+  test('a group whose dead-letter topic is refused gets its other keys and its offsets', async () => {
+    const { client } = await begin(stage(), 'tasks');
+    const configs = { 'errors.deadletterqueue.topic.name': 'failed', 'share.auto.offset.reset': 'earliest' };
+    const offsets = [{ ...first('tasks'), offset: 0, leaderEpoch: -1, metadata: '' }];
+    const warning = await restoreGroup(client, { name: 'task-workers', isShare: false, configs, offsets });
+    assert.match(warning!, /^Group task-workers has no dead-letter topic.*=failed: .*dlq\./);
+    await until(async () => {
+      const [all] = await describeConfigs(client, [{ type: resourceType.group, name: 'task-workers' }]);
+      const own = all!.filter((each) => each.configSource === configSource.group);
+      return own.map(({ name }) => name).join() === 'share.auto.offset.reset';
+    });
+    assert.equal((await groupOffsets(client, 'task-workers')).length, 1);
   });
 }

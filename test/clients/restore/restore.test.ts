@@ -29,7 +29,7 @@ import { admin, ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
-import { testDamageAndNotes, testPointsInTime } from './differences.ts';
+import { testDamageAndNotes, testNeedOfFlag, testPointsInTime } from './differences.ts';
 import * as scene from './scene.ts';
 
 const { batchOf, committedOf, offsetOf, produce, storedOf, tryProduce } = scene;
@@ -362,3 +362,4 @@ test('--cluster passes over the newer backups of another cluster, and without it
 const stage = () => ({ client, tier, millrace });
 testPointsInTime(stage);
 testDamageAndNotes(stage);
+testNeedOfFlag(stage);

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from '../../../../cli/backup/manifest.ts';
+import type { BackupPlace } from '../../../../cli/backup/place.ts';
 import { borrowable } from '../../../../cli/restore/borrow.ts';
 import { choose } from '../../../../cli/restore/choose.ts';
+import { displacedBackup } from '../../../../cli/restore/clusters.ts';
 import { fitted, threats } from '../../../../cli/restore/configs.ts';
 import { historyOf, joined } from '../../../../cli/restore/history.ts';
 import { firstProducerId } from '../../../../cli/restore/producer-ids.ts';
 import { markText, readMark } from '../../../../cli/restore/progress-mark.ts';
 import { readTime } from '../../../../cli/restore/time.ts';
+import { restoreEpochStep } from '../../../../engine/base/restore.ts';
 
 test('a time without a zone is local, and one that does not exist is refused', (t) => {
   const zone = process.env.TZ;
@@ -106,6 +109,37 @@ test('a name with * stands for the topics of that time, or for deleted ones if t
   ];
   assert.deepEqual(await chosen(lists, ['a*', 'b*'], null), ['a2 >b2', 'a3 >b2', 'b1 >b1', 'no access']);
   await assert.rejects(chosen(lists, ['c*'], null), /No backup has the topic c\*/);
+});
+
+test('the backup of a rebuilt cluster with the old id does not pass for that of the lost one', async () => {
+  const differences = async (topics: TopicEntry[], offsetsTopicId: string, leaderEpoch = 0) => {
+    const same = { clusterId: 'same', selection: null };
+    const manifests = [
+      {
+        ...same,
+        id: '0',
+        takenAtMs: 1,
+        topics: [topic('a', 'old', { sizeBytes: 900 })],
+        internalTopicIds: ['old offsets'],
+      },
+      { ...same, id: '1', takenAtMs: 2, topics, internalTopicIds: [offsetsTopicId] },
+    ] as unknown as Manifest[];
+    const place = { manifest: async (id: string) => manifests[Number(id)], partitions: async () => [{ leaderEpoch }] };
+    const whole = manifests[1]!;
+    const choice = {
+      whole,
+      topics: topics.map((entry) => ({ entry, manifest: whole, before: null })),
+      differences: [],
+    };
+    const found = await displacedBackup(place as unknown as BackupPlace, ['0', '1'], choice, null);
+    return found.map(({ needsFlag, text }) => `${needsFlag} ${text}`).join();
+  };
+  for (const topics of [[], [topic('a', 'new')]]) {
+    assert.match(await differences(topics, 'new offsets'), /^true Backup 1 .* built anew.*`--backup 0`/);
+  }
+  assert.equal(await differences([topic('a', 'new')], 'old offsets'), '', 'only the topic was created again');
+  assert.equal(await differences([topic('a', 'new')], 'new offsets', restoreEpochStep), '', 'it has been restored');
+  assert.equal(await differences([topic('a', 'new', { sizeBytes: 800 })], 'new offsets'), '', 'it has been refilled');
 });
 
 test('producer ids go on far above those of the backup, and above those of an earlier restore of it', () => {

@@ -50,7 +50,7 @@ export class ModelRun {
           // A restore at once pins its backups, which the history would then fail to prune.
           await this.restore(history, random, `--from ${place} ${isLast && random.oneIn(3) ? '' : '--copy'}`);
         }
-        await history.run(5);
+        if (!isLast) await history.run(5);
       }
       await history.checkCluster();
     } catch (cause) {

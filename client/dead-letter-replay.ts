@@ -6,7 +6,7 @@ import { type LetterPlace, letterAt, lettersOf, type StoredLetter, sizeOfRecord 
 import { noteRecord, replaysTopic } from './dead-letter-notes.ts';
 import { Duplicates, LetterSources } from './dead-letter-sources.ts';
 import { isInternalName, ReplayTargets } from './dead-letter-targets.ts';
-import { readReplays } from './dead-letters.ts';
+import { enableKey, readReplays, takesDeadLetters } from './dead-letters.ts';
 import { KafkaError } from './errors.ts';
 import { type PlacedRecord, TransactionWriter } from './transaction-writer.ts';
 
@@ -190,6 +190,7 @@ export async function purgeDeadLetters(
   const ends = new Map<number, number>();
   const stopped = new Set<number>();
   let count = 0;
+  let hasOtherRecords = false;
   for await (const letter of lettersOf(client, topic)) {
     const covering = await notes.covering(letter);
     if (onlyReplayed && covering.length === 0) stopped.add(letter.partition);
@@ -197,6 +198,7 @@ export async function purgeDeadLetters(
     if (!isKept) {
       ends.set(letter.partition, letter.offset + 1);
       count += 1;
+      hasOtherRecords ||= covering.length === 0 && letter.target === null;
     }
     if (covering.length === 0) continue;
     const keys = notes.keysOf(letter);
@@ -206,6 +208,10 @@ export async function purgeDeadLetters(
     if (covering.length === 1 && covering[0]!.key === keys[0]) continue;
     const timestampMs = covering[0]!.replayedMs;
     for (const key of keys) added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs });
+  }
+  // A mistyped name must not empty an ordinary topic.
+  if (hasOtherRecords && !(await takesDeadLetters(client, name))) {
+    throw new RangeError(`nothing was deleted: ${name} has ordinary records, and does not have ${enableKey}=true`);
   }
   await using producer = client.producer();
   await Promise.all(added.map((record) => producer.send(record)));

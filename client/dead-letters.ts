@@ -17,7 +17,7 @@ import {
 import { ReplayNotes } from './dead-letter-notes.ts';
 import { Duplicates, LetterSources } from './dead-letter-sources.ts';
 import { ReplayTargets } from './dead-letter-targets.ts';
-import { resourceType } from './describe-configs.ts';
+import { describeConfigs, resourceType } from './describe-configs.ts';
 import { refuseError } from './errors.ts';
 
 export interface DeadLetter extends StoredLetter {
@@ -46,10 +46,17 @@ export interface DeadLetterTopics {
   readonly denied: string[];
 }
 
-const enableKey = 'errors.deadletterqueue.group.enable';
+export const enableKey = 'errors.deadletterqueue.group.enable';
 const defaultLimit = 1000;
 /** A page ends early when its keys and values are so large. */
 const pageBytes = 64 * 1024 * 1024;
+
+export async function takesDeadLetters(client: Client, topic: string): Promise<boolean> {
+  const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name: topic }]);
+  return configs.some(isEnabling);
+}
+
+const isEnabling = ({ name, value }: { name: string; value: string | null }) => name === enableKey && value === 'true';
 
 /** The topics that take dead letters. */
 export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics> {
@@ -64,7 +71,7 @@ export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics
     if (code === errorCode.TOPIC_AUTHORIZATION_FAILED) denied.push(resourceName);
     else if (code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION)
       refuseError(code, `configs of ${resourceName}`, errorMessage);
-    if (configs.some(({ name, value }) => name === enableKey && value === 'true')) enabled.add(resourceName);
+    if (configs.some(isEnabling)) enabled.add(resourceName);
   }
   const sum = async ({ name: topic, partitions }: KnownTopic, at: 'earliest' | 'latest'): Promise<number> => {
     const found = await client.admin.offsets(partitions.map(({ partition }) => ({ topic, partition, at })));

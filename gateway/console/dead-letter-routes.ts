@@ -1,7 +1,13 @@
 import type { Client } from '../../client/client.ts';
 import { purgeDeadLetters, replayDeadLetters } from '../../client/dead-letter-replay.ts';
-import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../client/dead-letters.ts';
-import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import {
+  type DeadLetter,
+  deadLetterTopics,
+  enableKey,
+  listDeadLetters,
+  readDeadLetter,
+  takesDeadLetters,
+} from '../../client/dead-letters.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { flag, listOf, object, optional, whole } from '../http/shapes.ts';
@@ -81,10 +87,8 @@ async function inTopic<T>(
 ): Promise<T> {
   const client = await services.client();
   const topic = call.part('topic');
-  const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name: topic }]);
-  const key = 'errors.deadletterqueue.group.enable';
-  if (configs!.some(({ name, value }) => name === key && value === 'true')) return work(client, topic);
-  throw new HttpError(404, `${topic} is no topic for dead letters: it does not have ${key}=true`);
+  if (await takesDeadLetters(client, topic)) return work(client, topic);
+  throw new HttpError(404, `${topic} is no topic for dead letters: it does not have ${enableKey}=true`);
 }
 
 function letterPlace(call: Call) {

@@ -261,6 +261,7 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
 
   assert.match(await millrace('dlq replay dlq.team 0:2 --to _schemas', 1), /_schemas is an internal topic/);
   assert.match(await millrace('dlq purge _millrace_replays --all', 1), /is an internal topic/);
+  assert.match(await millrace('dlq purge team --all', 1), /nothing was deleted: team has ordinary records/);
   const { offset } = await writeLetter('dlq.team', { ...own, topic: 'payments' }, null);
   assert.match(await millrace(`dlq replay dlq.team 0:${offset} --to team`, 1), /has not read payments/);
   await millrace('dlq replay dlq.team 0:0 --to team');

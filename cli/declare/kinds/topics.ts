@@ -1,13 +1,14 @@
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
 import { refuseError } from '../../../client/errors.ts';
+import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { namesText } from '../../balance/explain.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { DeclaredTopic } from '../declared.ts';
 import { byName, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
 import { isSecretKey, refuseConfigs } from './config-texts.ts';
-import { allSettings, configSteps, exportedSettings, ownSettings } from './configs.ts';
+import { allSettings, configSteps, exportedSettings, ownSettings, type SettingsByName } from './configs.ts';
 import { replicationSteps, withTargetReplicas } from './replication.ts';
 import { isServerTopic, withoutRetention } from './server-topics.ts';
 
@@ -17,16 +18,20 @@ export async function planTopics(planning: Planning): Promise<Step[]> {
   const { client, declared, note } = planning;
   const present = await client.admin.allTopics();
   const names = new Set(present.map(({ name }) => name));
-  const kept = present.filter(({ name }) => declared.topics.has(name));
+  const all = await allSettings(
+    client,
+    'topic',
+    [...declared.topics.keys()].filter((name) => names.has(name)),
+  );
+  const restoring = new Set(beingRestored(all));
+  if (restoring.size > 0)
+    note(`topics stay as they are until their restore has finished (${namesText([...restoring])})`);
+  const settings = new Map([...all].filter(([name]) => !restoring.has(name)));
+  const kept = present.filter(({ name }) => settings.has(name));
   const topics = Array.from(declared.topics, ([name, topic]) => {
     return [name, { ...topic, configs: withoutRetention(name, topic.configs, !names.has(name), note) }] as const;
   });
   const wanted = new Map(topics.map(([name, { configs }]) => [name, configs]));
-  const settings = await allSettings(
-    client,
-    'topic',
-    kept.map(({ name }) => name),
-  );
   return [
     ...creationSteps(
       planning,
@@ -38,6 +43,12 @@ export async function planTopics(planning: Planning): Promise<Step[]> {
     ...configSteps('topic', wanted, settings, planning),
     ...deletionSteps(client, undeclaredTopics(planning, present)),
   ];
+}
+
+/** Their configs are temporary. Changing them would open a partial topic to clients, or delete restored records. */
+function beingRestored(settings: SettingsByName): string[] {
+  const isMark = ({ name, value }: { name: string; value: string | null }) => name === restoreKey && Boolean(value);
+  return [...settings].filter(([, own]) => own.some(isMark)).map(([name]) => name);
 }
 
 function undeclaredTopics({ declared, noteKept }: Planning, present: readonly KnownTopic[]): KnownTopic[] {
@@ -150,6 +161,10 @@ export async function exportTopics({ client }: Sources): Promise<object> {
     'topic',
     topics.map(({ name }) => name),
   );
+  const restoring = beingRestored(settings);
+  if (restoring.length > 0) {
+    throw new CommandError(`the configs of ${namesText(restoring)} are temporary until their restore has finished`);
+  }
   return byName(
     topics.map(({ name, partitions }) => {
       const counts = new Set(partitions.map(({ replicas }) => replicas.length));

@@ -26,7 +26,7 @@ import { registryRoutes } from './registry/routes.ts';
 import { KafkaSchemaLog, type SchemaTopic } from './registry/schema-log.ts';
 import { RegistryState } from './registry/state.ts';
 import { TopicAccess } from './registry/topic-access.ts';
-import { registryWarnings } from './registry/warnings.ts';
+import { settingsWarnings } from './registry/warnings.ts';
 import { refusalOf, refusalOfV3 } from './rest/errors.ts';
 import { routesV2, routesV3 } from './rest/routes.ts';
 import { Consumers } from './rest/v2/consumers.ts';
@@ -34,6 +34,7 @@ import { restContentType } from './rest/v2/content-type.ts';
 import type { RestServices } from './rest/v2/topics.ts';
 import { SchemaProcesses } from './schema-processes.ts';
 import { SchemaPublisher } from './schema-publisher.ts';
+import { SchemaTopicMonitor } from './schema-topic-monitor.ts';
 import { Payloads } from './shared/payloads.ts';
 
 /** Brokers learn of a new topic at different times. */
@@ -58,6 +59,8 @@ export interface GatewayOptions {
   readonly traffic?: readonly TrafficSample[];
   /** How often topics are looked at for the charts of the last hours. */
   readonly historyEveryMs?: number;
+  /** How often the schema topic is checked for expiry and lost records. */
+  readonly schemaCheckIntervalMs?: number;
   /** The memory of `SchemaIds`, where that broker's shards look up schemas. */
   readonly schemaIds?: SharedArrayBuffer;
 }
@@ -70,6 +73,7 @@ export class Gateway implements AsyncDisposable {
   readonly #options: GatewayOptions;
   readonly #publisher: SchemaPublisher | undefined;
   readonly #schemaLog: KafkaSchemaLog;
+  readonly #monitor: SchemaTopicMonitor;
   readonly #schemaProcesses = new SchemaProcesses();
   readonly #registry: Registry;
   readonly #services: HttpService[] = [];
@@ -93,11 +97,13 @@ export class Gateway implements AsyncDisposable {
     const { access = accessSettings(() => null), audit } = options;
     this.#door = new GatewayDoor({ callers: this.#callers, access, audit, logger });
     this.#access = new TopicAccess(schemas.name);
+    this.#monitor = new SchemaTopicMonitor(schemas.name, logger, schemaIds);
     this.#schemaLog = new KafkaSchemaLog({
       client: () => this.#connected(),
       writer: () => this.#permitted('Write'),
       state,
       topic: schemas,
+      checked: (problem) => this.#monitor.checked(problem),
       passedOver: (offset, reason) =>
         logger.warn(
           { topic: schemas.name, offset, reason },
@@ -129,6 +135,7 @@ export class Gateway implements AsyncDisposable {
       const settings = { ...(hosts && { hosts }), certificates, failed };
       for (const listener of options.listeners) gateway.#services.push(await listen(listener, answer, settings));
       gateway.#publisher?.follow(gateway.#schemaLog, gateway.#registry.state);
+      gateway.#monitor.start(gateway.#schemaLog, options.schemaCheckIntervalMs);
       if (options.listeners.length > 0) {
         gateway.#sample();
         void gateway.#warnOfSchemas();
@@ -147,6 +154,7 @@ export class Gateway implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     const published = this.#publisher?.[Symbol.asyncDispose]();
+    const monitored = this.#monitor[Symbol.asyncDispose]();
     const sampled = this.#sampler?.[Symbol.asyncDispose]();
     await Promise.all(this.#services.map((service) => service[Symbol.asyncDispose]()));
     this.#schemaProcesses[Symbol.dispose]();
@@ -154,19 +162,19 @@ export class Gateway implements AsyncDisposable {
     await this.#callers[Symbol.asyncDispose]();
     const client = await this.#client?.catch(() => null);
     await client?.close();
-    await Promise.all([published, sampled]);
+    await Promise.all([published, monitored, sampled]);
   }
 
-  /** Logs at startup what `millrace status` says about the schemas. */
+  /** Logs at startup what `millrace status` says about the registry's settings. */
   async #warnOfSchemas(): Promise<void> {
     const { logger, schemas } = this.#options;
     try {
-      for (const { what, advice } of await registryWarnings(await this.#connected(), schemas.name))
+      for (const { what, advice } of await settingsWarnings(await this.#connected(), schemas.name))
         logger.warn({ topic: schemas.name }, `${what} ${advice}`);
     } catch (error) {
       // A cluster that does not respond yet is reported with the first request.
       const level = this.#isClosed || error instanceof NoAnswer ? 'debug' : 'warn';
-      logger[level]({ err: error }, 'the schema topic could not be checked');
+      logger[level]({ err: error }, 'the settings of the schema registry could not be checked');
     }
   }
 

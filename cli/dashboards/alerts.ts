@@ -163,6 +163,15 @@ export const alerts: readonly Alert[] = [
       'Stop the leader that the log of this node names, and elect the follower. Do not restart the follower first.',
   },
   {
+    name: 'MillraceSchemaTopicRefused',
+    severity: 'critical',
+    expression: 'millrace_schema_topic_refused > 0',
+    forMinutes: 1,
+    summary: 'The schema registry on {{ $labels.instance }} refuses _schemas, which can expire or has lost records.',
+    action:
+      'Run `millrace status`, or read the log of this node: they say why and what to do. Do not restart the node first.',
+  },
+  {
     name: 'MillraceBackupLate',
     severity: 'critical',
     // The look back keeps the alert alive when the command is dead and reports nothing.

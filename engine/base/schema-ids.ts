@@ -9,7 +9,7 @@ const mostPairs = slotCount * 0.75;
  * used.
  */
 const slotWords = 3;
-const word = { wanted: 0, isRead: 1, changes: 2, address: 3, slots: 5 } as const;
+const word = { wanted: 0, isRead: 1, changes: 2, address: 3, isTopicRefused: 5, slots: 6 } as const;
 
 /**
  * The schema ids and GUIDs of each subject, in shared memory. One thread writes them from the registry's topic, and
@@ -42,6 +42,15 @@ export class SchemaIds {
   /** Whether the table has everything that was in the registry's topic when reading began. */
   get isRead(): boolean {
     return Atomics.load(this.words, word.isRead) === 1;
+  }
+
+  /** Whether the registry refused its topic at the last check, because the topic can expire or has lost records. */
+  get isTopicRefused(): boolean {
+    return Atomics.load(this.words, word.isTopicRefused) === 1;
+  }
+
+  set isTopicRefused(isRefused: boolean) {
+    Atomics.store(this.words, word.isTopicRefused, Number(isRefused));
   }
 
   /** A number that changes with the content. */

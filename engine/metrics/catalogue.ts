@@ -187,6 +187,7 @@ millrace_controller_without_vote | gauge | | 1 on a controller that has no vote 
 millrace_broker_without_controller | gauge | | 1 on a broker whose heartbeats no active controller has answered for broker.session.timeout.ms.
 millrace_silent_voters | gauge | | Voters that have not asked the active controller for records in the last ten seconds.
 millrace_partitions_left_out | gauge | | Partitions with a log but without metrics of their own, because there are more than millrace.metrics.partitions.max.
+millrace_schema_topic_refused | gauge | | 1 while the schema registry of this node refuses _schemas, because the topic can expire or has lost records. It is checked twice a minute.
 millrace_client_pushes_total | counter | result | Pushes of clients' metrics: accepted, partial (some metrics found no room) or unreadable.
 millrace_otlp_exports_total | counter | result | Exports over OTLP: sent or failed.
 millrace_log_directory_total_bytes | gauge | logDirectory | Size of the file system that holds the log directory.

@@ -98,6 +98,7 @@ export const gaugeNames = [
   'replicaMaxLag',
   'delayedRecords',
   'retryDeadLetters',
+  'schemaTopicRefused',
   ...groupGauges,
   ...cleanerGauges,
 ] as const;

@@ -34,6 +34,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
   gauge(out, source, 'millrace_delayed_records', 'delayedRecords');
   gauge(out, source, 'millrace_retry_dead_letters_waiting', 'retryDeadLetters');
+  out.single('millrace_schema_topic_refused', mostOfGauge(source, 'schemaTopicRefused'));
   const waitingFetches = sumGauge(source, 'fetchCalls');
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');

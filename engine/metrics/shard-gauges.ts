@@ -17,6 +17,7 @@ type OwnGauges = Pick<
   | 'replicaMaxLag'
   | 'delayedRecords'
   | 'retryDeadLetters'
+  | 'schemaTopicRefused'
   | GroupGauge
   | CleanerGauge
 >;

@@ -139,6 +139,10 @@ export class ShardConfig {
     };
   }
 
+  get isSchemaTopicRefused(): boolean {
+    return this.schemaIds !== undefined && new SchemaIds(this.schemaIds).isTopicRefused;
+  }
+
   private schemaCheck(topic: TopicConfig): SchemaCheck | null {
     const { keySchemaValidation: ofKeys, valueSchemaValidation: ofValues, payloadValidation: ofPayloads } = topic;
     if (!ofKeys && !ofValues) return null;

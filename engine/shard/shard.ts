@@ -217,6 +217,7 @@ export class Shard {
       fetchSessions: this.fetchSessions.size,
       heapBytes: heapBudget.ownBytes,
       replicaMaxLag: this.replication.fetchers?.maxLag() ?? 0,
+      schemaTopicRefused: Number(this.config.isSchemaTopicRefused),
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
       ...this.upkeep.gauges,

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
+import type { KnownTopic } from '../../client/cluster.ts';
 import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
@@ -30,6 +31,8 @@ export interface SchemaLogOptions {
   readonly topic: SchemaTopic;
   /** Called for records that are not of a registry, which are skipped. */
   readonly passedOver: (offset: number, reason: string) => void;
+  /** Gets the result of each check of the topic: why it is refused, or null. */
+  readonly checked?: (problem: RegistryWarning | null) => void;
 }
 
 /** The only producer that can write to the topic at present. */
@@ -107,10 +110,23 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     if (topicId !== this.#topicId) this.#startOver();
     this.#topicId = topicId;
     if (topic === null) return;
-    refuseProblem((await schemaTopicProblem(client, topic)) ?? (this.#isTruncated ? truncatedTopic(name) : null));
+    refuseProblem(await this.#problemOf(client, topic));
     const [end] = await client.admin.offsets([{ topic: name, partition: 0, at: 'latest' }]);
     this.#read(client);
     await this.#until(end!.offset);
+  }
+
+  /** Checks the topic without reading it, and reports the result to `checked`. Throws KafkaError and NoAnswer. */
+  async check(): Promise<void> {
+    const client = await this.#options.client();
+    await this.#problemOf(client, await client.admin.findTopic(this.#options.topic.name));
+  }
+
+  async #problemOf(client: Client, topic: KnownTopic | null): Promise<RegistryWarning | null> {
+    let problem = topic && (await schemaTopicProblem(client, topic));
+    if (this.#isTruncated && topic?.id === this.#topicId) problem ??= truncatedTopic(topic.name);
+    this.#options.checked?.(problem);
+    return problem;
   }
 
   /** The topic was deleted and created again. */
@@ -140,7 +156,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     if (!this.hasTopic) await this.#createTopic(caller, endMs);
     const client = await this.#options.client();
     // The topic may have changed since it was read.
-    refuseProblem(await schemaTopicProblem(client, await client.admin.topic(this.#options.topic.name)));
+    refuseProblem(await this.#problemOf(client, await client.admin.topic(this.#options.topic.name)));
     for (;;) {
       try {
         const writer = this.#present() ?? (await this.#takeOver(client, endMs));

@@ -15,6 +15,12 @@ export async function registryWarnings(client: Client, name: string): Promise<Re
   if (topic === null) return [];
   const problem = await schemaTopicProblem(client, topic);
   if (problem !== null) return [{ ...problem, what: `${problem.what} The schema registry refuses to use it.` }];
+  return settingsWarnings(client, name);
+}
+
+/** The contexts whose settings an upgrade has weakened. Throws KafkaError and NoAnswer. */
+export async function settingsWarnings(client: Client, name: string): Promise<RegistryWarning[]> {
+  if ((await client.admin.findTopic(name)) === null) return [];
   const state = new RegistryState();
   for await (const record of readStored(client, { topic: name, partition: 0 })) state.apply(settingsIn(record));
   return weakenedSettings(state);

@@ -6,6 +6,7 @@ import { type Client, connect } from '../../client/client.ts';
 import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
+import { SchemaIds } from '../../engine/base/schema-ids.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { Registry } from '../../gateway/registry/registry.ts';
@@ -43,6 +44,7 @@ class CountingState extends RegistryState {
 
 /** A registry whose client does what `changed` says in place of some of its functions. */
 function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = {}, writer = client) {
+  const problems: (string | undefined)[] = [];
   const own: Client = new Proxy(client, {
     get: (_, key) => {
       const value = changed[key as 'call'] ?? client[key as 'call'];
@@ -56,6 +58,7 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
     state,
     topic: { name, replicationFactor: 1 },
     passedOver: (_, reason) => assert.fail(reason),
+    checked: (problem) => problems.push(problem?.what),
   });
   const registry = new Registry(state, log, () => assert.fail('no schema is long'));
   const register = (subject: string) =>
@@ -63,7 +66,7 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
       content: { schemaType: 'AVRO', schema: `{"type":"enum","name":"${subject}","symbols":["A"]}`, references: [] },
       normalize: false,
     });
-  return { state, log, registry, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
+  return { problems, state, log, registry, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
 }
 
 test('a schema that is written after a lost answer is there', async () => {
@@ -162,6 +165,18 @@ test('a topic that can expire is refused until it cannot, also by a registry tha
   await assert.rejects(one.register('second'), { code: 50001, message: /retention.bytes=1000000/ });
 });
 
+test('a gateway without requests notices that its topic can expire, logs it once, and notices the fix', async () => {
+  await client.admin.createTopic({ name: 'monitored', partitions: 1, configs: compacted });
+  const [logger, schemaIds] = [new MemoryLogger(), SchemaIds.allocate()];
+  const options = { schemas: { name: 'monitored', replicationFactor: 1 }, schemaIds, schemaCheckIntervalMs: 10 };
+  await using _gateway = await startGatewayBeside(broker.address, logger, options);
+  await setConfig('monitored', 'cleanup.policy', 'delete');
+  await eventually(() => new SchemaIds(schemaIds).isTopicRefused, 'the refusal');
+  await setConfig('monitored', 'cleanup.policy', 'compact');
+  await eventually(() => !new SchemaIds(schemaIds).isTopicRefused, 'the end of the refusal');
+  assert.equal(logger.lines.filter(({ message }) => /monitored can expire.*refuses/.test(message)).length, 1);
+});
+
 test('a topic that has lost records, or has some in other partitions, is refused', async () => {
   await client.admin.createTopic({ name: 'cut', partitions: 2, configs: { 'retention.ms': '-1' } });
   await using before = open('cut');
@@ -184,6 +199,12 @@ test('a topic that becomes shorter than what was read is refused', async () => {
   await using one = open('shorter', { reader });
   await assert.rejects(one.log.ready(), { code: errorCode.OFFSET_OUT_OF_RANGE });
   await assert.rejects(one.register('second'), { code: 50001, message: /was truncated/ });
+  await one.log.check();
+  assert.match(one.problems.at(-1)!, /was truncated/);
+  await client.admin.deleteTopic('shorter');
+  await client.admin.createTopic({ name: 'shorter', partitions: 1, configs: compacted });
+  await one.log.check();
+  assert.equal(one.problems.at(-1), undefined);
 });
 
 test('a schema under an old form of key gets a tombstone for that key, too', async () => {

@@ -11,6 +11,7 @@ import type { JoinGroupResponse } from '../../engine/protocol/generated/join-gro
 import { awaitCoordinator, commitOf, deletion, joining, Listener } from '../support/apache/group-listener.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { EmbeddedNode } from '../support/nodes/embedded-node.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
@@ -230,6 +231,28 @@ test('a topic beyond the limit is counted with all others only, partitions likew
   assert.equal(page.value(`${traffic}totalproducerequests_total`), 9);
   assert.equal(page.samples.filter(({ name }) => name === 'kafka_log_log_logendoffset').length, 1);
   assert.equal(page.value('millrace_partitions_left_out'), 2);
+});
+
+test('a schema topic that can expire shows in the metrics and in status until it is compacted', async (t) => {
+  const [port, httpPort] = (await freePorts(2)) as [number, number];
+  const registry = `http://127.0.0.1:${httpPort}`;
+  const properties = { 'millrace.metrics.listener': `http://127.0.0.1:${port}`, 'millrace.http.listeners': registry };
+  const millrace = new MillraceHere((await startMillrace({ properties }, t)).bootstrap);
+  const untilRefused = (value: number, status: number) =>
+    eventually(async () => {
+      const response = await fetch(`${registry}/subjects`);
+      await response.text();
+      return response.status === status && (await scrape(port)).value('millrace_schema_topic_refused') === value;
+    }, `millrace_schema_topic_refused is ${value}`);
+  await untilRefused(0, 200);
+  await millrace.run('topic create _schemas --partitions 1');
+  await untilRefused(1, 500);
+  const status = millrace.begin('status');
+  await status.ended;
+  assert.match(status.printed.text, /_schemas can expire.*refuses to use it.*cleanup.policy=compact/s);
+  await millrace.run('config topic _schemas --set cleanup.policy=compact');
+  await untilRefused(0, 200);
+  assert.doesNotMatch(await millrace.run('status'), /_schemas/);
 });
 
 test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again', async (t) => {

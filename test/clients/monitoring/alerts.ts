@@ -201,6 +201,7 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
     'MillraceTierSegmentsUnlisted',
     'MillraceLogDamaged',
     'MillraceLeaderLostRecords',
+    'MillraceSchemaTopicRefused',
     'MillraceBackupLate',
   ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');

@@ -1,8 +1,12 @@
-import { Gateway } from '../../../gateway/gateway.ts';
+import { Gateway, type GatewayOptions } from '../../../gateway/gateway.ts';
 import type { MemoryLogger } from '../worlds/memory-logger.ts';
 
 /** A gateway on this thread, for a broker without log-ins. It listens on a free port. */
-export function startGatewayBeside(bootstrap: string, logger: MemoryLogger): Promise<Gateway> {
+export function startGatewayBeside(
+  bootstrap: string,
+  logger: MemoryLogger,
+  more: Partial<GatewayOptions> = {},
+): Promise<Gateway> {
   return Gateway.start({
     cluster: { bootstrap },
     callers: { bootstrap, mechanisms: [] },
@@ -10,5 +14,6 @@ export function startGatewayBeside(bootstrap: string, logger: MemoryLogger): Pro
     schemas: { name: '_schemas', replicationFactor: 3 },
     version: '1.0.0',
     logger,
+    ...more,
   });
 }

@@ -1,0 +1,59 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KafkaError, NoAnswer } from '../client/errors.ts';
+import type { Logger } from '../engine/base/logger.ts';
+import { SchemaIds } from '../engine/base/schema-ids.ts';
+import type { KafkaSchemaLog } from './registry/schema-log.ts';
+import type { RegistryWarning } from './registry/topic-check.ts';
+
+const defaultIntervalMs = 30_000;
+
+/** Reports a schema topic that the registry refuses to the log and the node's metrics, also while no request comes. */
+export class SchemaTopicMonitor implements AsyncDisposable {
+  readonly #topic: string;
+  readonly #logger: Logger;
+  readonly #ids: SchemaIds | undefined;
+  readonly #closing = new AbortController();
+  #running: Promise<void> = Promise.resolve();
+  #reported: string | undefined;
+
+  /** `memory` is that of the node's `SchemaIds`; a gateway that runs on its own has none. */
+  constructor(topic: string, logger: Logger, memory: SharedArrayBuffer | undefined) {
+    this.#topic = topic;
+    this.#logger = logger;
+    this.#ids = memory && new SchemaIds(memory);
+  }
+
+  checked(problem: RegistryWarning | null): void {
+    if (this.#ids !== undefined) this.#ids.isTopicRefused = problem !== null;
+    if (problem !== null && problem.what !== this.#reported)
+      this.#logger.warn(
+        { topic: this.#topic },
+        `${problem.what} The schema registry refuses to use it. ${problem.advice}`,
+      );
+    this.#reported = problem?.what;
+  }
+
+  start(log: KafkaSchemaLog, intervalMs = defaultIntervalMs): void {
+    this.#running = this.#run(log, intervalMs);
+  }
+
+  async #run(log: KafkaSchemaLog, intervalMs: number): Promise<void> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      try {
+        await log.check();
+      } catch (error) {
+        // The last result stands while the cluster cannot respond, which other alerts report.
+        const isExpected = signal.aborted || error instanceof NoAnswer || error instanceof KafkaError;
+        this.#logger[isExpected ? 'debug' : 'warn']({ err: error }, 'the schema topic could not be checked');
+      }
+      // Rejects when this is disposed of, which ends the loop.
+      await sleep(intervalMs, undefined, { signal, ref: false }).catch(() => undefined);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closing.abort();
+    await this.#running;
+  }
+}

@@ -87,6 +87,8 @@ export const sleepLimits = {
   /** How long a request waits for calls, whatever `replica.fetch.wait.max.ms` says. */
   leastListenMs: 100,
   mostListenMs: 30_000,
+  /** The wait while the leader calls no partition, unless a third of `replica.lag.time.max.ms` is less. */
+  idleListenMs: 10_000,
   /** The largest value of `millrace.shards.max`. */
   leaderShards: 1024,
   /** A leader stays open this long after a follower's fetch: longer than the pauses of one that never sleeps. */

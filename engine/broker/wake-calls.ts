@@ -70,17 +70,21 @@ function wait(
   };
   let timer = services.clock.schedule(Math.min(Math.max(maxWaitMs, 0), sleepLimits.mostListenMs), giveUp);
   peer.onClose = giveUp;
-  peer.hurry = () => {
+  const giveUpAfter = (delayMs: number): void => {
     timer.cancel();
-    timer = services.clock.schedule(0, giveUp);
+    timer = services.clock.schedule(delayMs, giveUp);
   };
+  peer.hurry = () => giveUpAfter(0);
   for (const [shard, question] of questions.entries()) {
     if (isOver) return;
     const asked = services.askCalls(shard, question, (moved) => {
+      if (isOver) return;
       // A shard that has died is asked again by the next request.
-      if (moved === undefined || isOver) return;
-      end();
-      read(questions, services, answer);
+      if (moved === undefined) giveUpAfter(sleepLimits.leastListenMs);
+      else {
+        end();
+        read(questions, services, answer);
+      }
     });
     waits.push(asked);
   }

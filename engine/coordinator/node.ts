@@ -4,7 +4,6 @@ import { systemClock } from '../io/clock.ts';
 import type { DirectoryLock } from '../io/directory-lock.ts';
 import { probeBind, supportsReusePort } from '../io/net/bind-probe.ts';
 import { SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
-import { shardCount } from '../metadata/config/broker-config.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration } from '../metadata/record-versions.ts';
 import { type MetricName, Metrics } from '../metrics/metrics.ts';
@@ -22,6 +21,7 @@ import { claimNewDirectories } from './new-directories.ts';
 import { NodeObserver } from './node-observer.ts';
 import type { NodeOptions } from './node-options.ts';
 import { registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import { plannedShards } from './planned-shards.ts';
 import type { RemoteThread } from './remote-thread.ts';
 import { ShardFailures } from './shard-failures.ts';
 import { bootThreads, type ShardRunner } from './shard-pool.ts';
@@ -50,7 +50,7 @@ export class Node {
   constructor(options: NodeOptions) {
     this.options = options;
     const { config, logger, metricsEntry } = options;
-    this.shards = config.isBroker ? shardCount(config, navigator.hardwareConcurrency) : 0;
+    this.shards = config.isBroker ? plannedShards(config) : 0;
     this.failures = new ShardFailures({
       shards: this.shards,
       clock: systemClock,

@@ -3,7 +3,7 @@ import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
 import { withProvidedValues } from '../io/config-providers.ts';
 import { threadPoolSize } from '../io/open-files.ts';
-import { type BrokerConfig, parseBrokerConfig, shardCount } from '../metadata/config/broker-config.ts';
+import { type BrokerConfig, parseBrokerConfig } from '../metadata/config/broker-config.ts';
 import { builtInNode } from '../metadata/config/built-in-node.ts';
 import { keysOfJavaOptions } from '../metadata/config/java-options.ts';
 import { saslListeners } from '../metadata/config/listeners.ts';
@@ -11,6 +11,7 @@ import { withClientPort } from '../metadata/config/moved-port.ts';
 import { decodeProperties, parseProperties } from '../metadata/config/properties.ts';
 import { mechanismNames } from '../security/sasl/mechanisms.ts';
 import { type CommandLine, readCommandLine, UsageError } from './command-line.ts';
+import { plannedShards } from './planned-shards.ts';
 import { unsupported } from './supported.ts';
 
 /** The settings of a node, from its command line and its file. */
@@ -52,7 +53,7 @@ const loadsModules = /(^|\s)(-r|--require|--import|--loader|--experimental-loade
  */
 export function sizeThreadPool(config: BrokerConfig): void {
   if (process.env.UV_THREADPOOL_SIZE !== undefined) return;
-  const disks = config.logDirs.length * (shardCount(config, navigator.hardwareConcurrency) + 1);
+  const disks = config.logDirs.length * (plannedShards(config) + 1);
   // A cleaning has one operation in flight.
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.mostThreads);
   // A tier in a directory that hangs holds three, and a copy reads with one.

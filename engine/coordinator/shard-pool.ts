@@ -4,10 +4,10 @@ import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threa
 import type { Piscina } from 'piscina';
 import type { Logger } from '../base/logger.ts';
 import { takeDescriptor } from '../io/net/hand-over.ts';
-import { shardCount } from '../metadata/config/broker-config.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../shard/shard-task.ts';
 import { ConnectionRelay } from './connection-relay.ts';
 import type { NodeOptions } from './node-options.ts';
+import { plannedShards } from './planned-shards.ts';
 
 /** For a package that is loaded when threads are needed: a node for tests has none. */
 const require = createRequire(import.meta.url);
@@ -36,7 +36,7 @@ export interface ShardPoolOptions {
 export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' | 'shardHeapMb'>): Piscina | undefined {
   const { config, shardEntry, shardHeapMb } = options;
   if (!config.isBroker) return undefined;
-  const shards = shardCount(config, navigator.hardwareConcurrency);
+  const shards = plannedShards(config);
   const { Piscina: Pool } = require('piscina') as typeof import('piscina');
   // 'sync' would block a thread's event loop between tasks. These tasks never end, and their event loops must run.
   return new Pool({

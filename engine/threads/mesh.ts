@@ -9,6 +9,7 @@ import { applyChunkReturn, ChunkReturns } from '../ring/chunk-returns.ts';
 import { ringDoorbell } from '../ring/doorbell.ts';
 import { descriptorWord, wordsOfArena } from '../ring/layout.ts';
 import { PeerSender } from '../ring/peer-sender.ts';
+import { ReadyRings, senderBits } from '../ring/ready-rings.ts';
 import { RingConsumer } from '../ring/ring.ts';
 import { kind } from './kinds.ts';
 import { OversizeRegion } from './oversize.ts';
@@ -62,6 +63,8 @@ export class Link {
   readonly epoch: number;
   /** The peer died. Code that still holds this link may write to it, but nothing reads it. */
   isDead = false;
+  /** The link is in the mesh's list for the next `publish`. */
+  hasUnpublished = false;
   readonly sender: PeerSender;
   readonly consumer: RingConsumer;
   readonly arena: ArenaView;
@@ -127,6 +130,12 @@ export class Mesh {
   private readonly byThread: (Link | undefined)[] = [];
   private readonly handlers: (DescriptorHandler | undefined)[] = [];
   private readonly doorbells: Int32Array;
+  private readonly ready: ReadyRings;
+  /** The first `unpublishedCount` are the links that were written to. The array keeps its size. */
+  private readonly unpublished: Link[] = [];
+  private unpublishedCount = 0;
+  /** Requests to live peers that have no completion yet. */
+  private outstandingCount = 0;
   private readonly options: MeshOptions;
   private readonly description: MeshDescription;
 
@@ -137,6 +146,7 @@ export class Mesh {
     this.arena = options.arena;
     this.arenaWords = wordsOfArena(options.arena.description.buffer);
     this.doorbells = new Int32Array(description.doorbells);
+    this.ready = new ReadyRings(this.doorbells, description.self);
     this.links = description.links.map((link) => new Link(link, description));
     for (const link of this.links) this.byThread[link.thread] = link;
     this.oversize = new OversizeRegion(description.oversize);
@@ -156,6 +166,9 @@ export class Mesh {
     const dead = this.link(description.thread);
     if (dead.epoch === description.epoch) return undefined;
     dead.isDead = true;
+    this.outstandingCount -= dead.sender.credits.outstanding;
+    // The successor may have announced descriptors already.
+    this.ready.keep(description.thread);
     this.arena.sweep(description.thread);
     const link = new Link(description, this.description);
     this.links[this.links.indexOf(dead)] = link;
@@ -176,32 +189,40 @@ export class Mesh {
   /** Handles at most `limit` descriptors of each peer. True: there may be more. */
   drain(limit: number): boolean {
     let more = false;
-    for (const link of this.links) {
-      const { consumer } = link;
-      let left = limit;
-      for (let position = consumer.peek(); position !== -1; position = consumer.peek()) {
-        if (left-- === 0) {
-          more = true;
-          break;
-        }
-        const handler = this.handlers[consumer.words[position + descriptorWord.kind]!];
-        assert(handler !== undefined, 'mesh: a descriptor of no known kind');
-        handler(link, consumer.words, position);
-        consumer.advance();
+    for (let ready = this.ready.take(); ready !== 0; ready &= ready - 1) {
+      const lowestBit = 31 - Math.clz32(ready & -ready);
+      for (let thread = lowestBit; thread < this.byThread.length; thread += senderBits) {
+        const link = this.byThread[thread];
+        if (link === undefined || this.drainLink(link, limit)) continue;
+        this.ready.keep(thread);
+        more = true;
       }
     }
     return more;
   }
 
-  /** Whether other threads still owe this one an answer. */
-  isWaiting(): boolean {
-    for (const link of this.links) if (link.sender.credits.outstanding > 0) return true;
-    return false;
+  /** False: the ring has more than `limit` descriptors. */
+  private drainLink(link: Link, limit: number): boolean {
+    const { consumer } = link;
+    let left = limit;
+    for (let position = consumer.peek(); position !== -1; position = consumer.peek()) {
+      if (left-- === 0) return false;
+      const handler = this.handlers[consumer.words[position + descriptorWord.kind]!];
+      assert(handler !== undefined, 'mesh: a descriptor of no known kind');
+      handler(link, consumer.words, position);
+      consumer.advance();
+    }
+    return true;
   }
 
+  /** Whether other threads still owe this one an answer. */
+  isWaiting(): boolean {
+    return this.outstandingCount > 0;
+  }
+
+  /** Whether a ring may have descriptors. */
   hasInbound(): boolean {
-    for (const link of this.links) if (link.consumer.peek() !== -1) return true;
-    return false;
+    return this.ready.hasAny;
   }
 
   /**
@@ -209,14 +230,33 @@ export class Mesh {
    * waits.
    */
   publish(): boolean {
-    let waiting = false;
-    for (const link of this.links) {
-      if (!link.returns.flush(link.sender)) waiting = true;
-      if (!this.flushSmall(link)) waiting = true;
-      if (!this.flushControl(link)) waiting = true;
-      if (link.sender.publish()) ringDoorbell(this.doorbells, link.thread);
+    const { unpublished } = this;
+    let waitingCount = 0;
+    for (let index = 0; index < this.unpublishedCount; index++) {
+      const link = unpublished[index]!;
+      link.hasUnpublished = !link.isDead && !this.publishLink(link);
+      if (link.hasUnpublished) unpublished[waitingCount++] = link;
     }
-    return waiting;
+    this.unpublishedCount = waitingCount;
+    return waitingCount > 0;
+  }
+
+  /** False: something found no room. */
+  private publishLink(link: Link): boolean {
+    const areReturned = link.returns.flush(link.sender);
+    const areSmallSent = this.flushSmall(link);
+    const isControlSent = this.flushControl(link);
+    if (link.sender.publish()) {
+      this.ready.announce(link.thread);
+      ringDoorbell(this.doorbells, link.thread);
+    }
+    return areReturned && areSmallSent && isControlSent;
+  }
+
+  private wroteTo(link: Link): void {
+    if (!link.hasUnpublished) this.unpublished[this.unpublishedCount++] = link;
+    link.hasUnpublished = true;
+    this.onWrote();
   }
 
   /**
@@ -226,19 +266,19 @@ export class Mesh {
   sendControl(thread: ThreadIndex, message: object): boolean {
     const bytes = this.options.codec.encode(message);
     if (bytes.length > limits.controlMessageBytes) return false;
-    const { controlQueue } = this.link(thread);
+    const link = this.link(thread);
     const step = limits.controlPieceBytes;
     for (let from = 0; from < bytes.length; from += step) {
-      controlQueue.push({ bytes: bytes.subarray(from, from + step), isPart: from + step < bytes.length });
+      link.controlQueue.push({ bytes: bytes.subarray(from, from + step), isPart: from + step < bytes.length });
     }
-    this.onWrote();
+    this.wroteTo(link);
     return true;
   }
 
   /** Sends a descriptor with three numbers and no chunk, on a control slot. */
   sendSmall(link: Link, descriptorKind: number, first: number, second = 0, third = 0): void {
     link.smallQueue.push(descriptorKind, first, second, third);
-    this.onWrote();
+    this.wroteTo(link);
   }
 
   /** Remembers what a request is about until its completion comes. */
@@ -248,21 +288,23 @@ export class Mesh {
 
   /** Position of a completion whose words are still to be filled in. */
   reserveCompletion(link: Link, token: number): number {
-    this.onWrote();
+    this.wroteTo(link);
     return link.sender.reserveCompletion(token);
   }
 
   /** Position of a request, or -1: no credit. */
   reserveRequest(link: Link): number {
-    this.onWrote();
-    return link.sender.reserveRequest();
+    this.wroteTo(link);
+    const position = link.sender.reserveRequest();
+    if (position !== -1 && !link.isDead) this.outstandingCount += 1;
+    return position;
   }
 
   /** This thread is done with a chunk of the peer's. */
   giveBack(link: Link, chunk: ChunkRef): void {
     if (link.isDead) return;
     link.returns.add(chunk);
-    this.onWrote();
+    this.wroteTo(link);
   }
 
   /** What the completed request was about; its credit is free again. */
@@ -272,6 +314,7 @@ export class Mesh {
     assert(about !== undefined, 'mesh: a completion of nothing');
     link.pending[slot] = undefined;
     link.sender.release(token);
+    if (!link.isDead) this.outstandingCount -= 1;
     return about;
   }
 

@@ -178,16 +178,25 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
   return warnings;
 }
 
+/** An idle shard takes a quarter of this; the rest is for its buffers and its share of the page cache. */
+const memoryBytesPerShard = 128 * 1024 * 1024;
+
 /**
  * The number of shards. If num.io.threads is not set, one core is left for the kernel's network, the coordinator,
  * background threads and clients on the same machine. If it is set, there are as many, but no more than cores: nearly
  * every server.properties says 8, and shards that share a core wait for each other at every batch that one receives for
- * another. `millrace.shards.max` allows more.
+ * another. Little memory allows fewer. `millrace.shards.max` replaces both limits of num.io.threads.
  */
-export function shardCount({ configuredShards, values }: BrokerConfig, cores: number): number {
-  if (configuredShards === null) return Math.max(cores - 1, 1);
+export function shardCount(
+  { configuredShards, values }: BrokerConfig,
+  hostCores: number,
+  memoryBytes = Number.POSITIVE_INFINITY,
+): number {
+  const cores = values.number('millrace.cores') || hostCores;
   const most = values.number('millrace.shards.max');
-  return Math.min(configuredShards, most > 0 ? most : Math.max(cores, 1));
+  if (configuredShards !== null && most > 0) return Math.min(configuredShards, most);
+  const wanted = configuredShards === null ? cores - 1 : Math.min(configuredShards, cores);
+  return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / memoryBytesPerShard)));
 }
 
 /** What `npm start` runs on without a file: one node that is broker and controller, on this machine only. */

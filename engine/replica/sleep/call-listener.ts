@@ -28,6 +28,7 @@ export interface CallListenerOptions {
   /** The epoch of this broker's registration; -1 if it has none. */
   brokerEpoch(): number;
   settings(): FetcherSettings;
+  lagTimeMaxMs(): number;
   /** Whether the leader's broker is registered and not fenced. */
   isAlive(): boolean;
   /** The state has become `listening` or `unserved`. */
@@ -98,7 +99,11 @@ export class CallListener {
   }
 
   private listen(): void {
-    const maxWaitMs = Math.max(this.options.settings().maxWaitMs, sleepLimits.leastListenMs);
+    const { settings, lagTimeMaxMs } = this.options;
+    // A new call ends the wait, but only the next request learns that a call has ended. Each request asks all shards
+    // of the leader, so it waits long while there is no call that could end.
+    const idleMs = this.hasCalls ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
+    const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.leastListenMs, idleMs);
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (answer) => {
       if (answer === 'unserved' || answer.pages.some(({ shard }) => shard < 0 || shard >= sleepLimits.leaderShards)) {
         this.failed();

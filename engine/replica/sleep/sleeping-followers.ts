@@ -153,6 +153,7 @@ export class SleepingFollowers {
       connection: options.connectionTo(leader),
       brokerEpoch: () => options.brokerEpochOf(nodeId),
       settings: options.settings,
+      lagTimeMaxMs: () => host.replication.lagTimeMaxMs(),
       isAlive: () => host.replication.brokers.isAlive(leader),
       found: () => {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));

@@ -129,6 +129,20 @@ test('shards: one less than there are cores, or num.io.threads, but no more than
   assert.deepEqual(counts('num.io.threads=8 ; millrace.shards.max=4'), [4, 4, 4]);
 });
 
+test('millrace.cores replaces the cores of the host, and little memory allows fewer shards', () => {
+  const count = (pairs: string, memoryMb: number) =>
+    shardCount(parseBrokerConfig(withPairs(pairs)), 2, memoryMb * 2 ** 20);
+  assert.deepEqual(
+    [64, 1024, 65_536].map((memoryMb) => count('millrace.cores=64', memoryMb)),
+    [1, 8, 63],
+  );
+  assert.deepEqual(
+    [512, 65_536].map((memoryMb) => count('millrace.cores=64 ; num.io.threads=8', memoryMb)),
+    [4, 8],
+  );
+  assert.equal(count('num.io.threads=8 ; millrace.shards.max=8', 512), 8);
+});
+
 test('log.dirs wins over log.dir, and the metadata log lies in the first unless told otherwise', () => {
   const config = parseBrokerConfig(withPairs('log.dir=/x ; log.dirs=/a, /b'));
   assert.deepEqual(config.logDirs, ['/a', '/b']);

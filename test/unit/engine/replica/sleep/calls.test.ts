@@ -29,6 +29,7 @@ function listening() {
     },
     brokerEpoch: () => 7,
     settings: () => ({ maxWaitMs: 500, minBytes: 1, maxBytes: 1, partitionMaxBytes: 1, backoffMs: 1000, timeoutMs: 1 }),
+    lagTimeMaxMs: () => 30_000,
     isAlive: () => true,
     found: () => {},
     called: () => {},

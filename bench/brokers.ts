@@ -1,7 +1,7 @@
 /** The brokers of a run, started on directories of their own. */
 import type { Options } from './options.ts';
 import { formatApache, startApache } from './peer/apache.ts';
-import { logRoot, type NodeFiles, writeNodeFiles } from './peer/node-properties.ts';
+import { logRoot, type NodeFiles, propertiesOf, writeNodeFiles } from './peer/node-properties.ts';
 import { type Counters, canStartOurs, readCounters, startOurs } from './peer/ours.ts';
 import type { Target } from './target.ts';
 
@@ -27,6 +27,8 @@ export async function startBrokers(options: Options, extra: Readonly<Record<stri
 /** What a broker is started in beside the usual. */
 export interface Surroundings {
   readonly logDirectories?: number;
+  /** The root of another checkout of Millrace, which is started instead of this one. */
+  readonly checkout?: string | undefined;
   readonly env?: (files: NodeFiles) => Readonly<Record<string, string>>;
 }
 
@@ -34,12 +36,13 @@ export async function startBroker(
   name: 'ours' | 'peer',
   options: Options,
   extra: Readonly<Record<string, string>> = {},
-  { logDirectories, env }: Surroundings = {},
+  { logDirectories, checkout, env }: Surroundings = {},
 ): Promise<Broker> {
-  const files = await writeNodeFiles(logRoot(options.logRoot), { ...options.properties, ...extra }, logDirectories);
+  const properties = { ...propertiesOf(name, options), ...extra };
+  const files = await writeNodeFiles(logRoot(options.logRoot), properties, logDirectories);
   if (name === 'ours') {
     if (!canStartOurs()) throw new Error('there is no bin/millrace.js yet: use --no-ours');
-    return { target: await startOurs(files, undefined, env?.(files)), files };
+    return { target: await startOurs(files, undefined, env?.(files), undefined, checkout), files };
   }
   formatApache(files);
   return { target: await startApache(files, env?.(files)), files };

@@ -52,7 +52,13 @@ export async function latencyRound(target: Target, name: string, options: Option
 export async function measureLatency(
   ports: readonly number[],
   topic: Topic,
-  { partitions, rate, acks, warmUpSeconds, seconds }: Options,
+  {
+    partitions,
+    rate,
+    acks,
+    warmUpSeconds,
+    seconds,
+  }: Pick<Options, 'partitions' | 'rate' | 'acks' | 'warmUpSeconds' | 'seconds'>,
 ): Promise<LatencyResult> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-latency-'));
   try {

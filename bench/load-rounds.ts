@@ -146,7 +146,7 @@ function figures(round: Round, load: Load, batch: Batch): Figures {
 }
 
 /** Waits until the topic's files are gone, so that memory for the next round is free; for so long at most. */
-async function untilGone(data: string, topic: string): Promise<void> {
+export async function untilGone(data: string, topic: string): Promise<void> {
   for (let i = 0; i < 200; i++) {
     if (!readdirSync(data).some((name) => name.startsWith(`${topic}-`))) return;
     await new Promise((resolve) => setTimeout(resolve, 50));

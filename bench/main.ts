@@ -10,6 +10,7 @@ import { pageCommand } from './page/command.ts';
 import { figuresCommand } from './page-figures.ts';
 import { listOf, planOf } from './plan.ts';
 import { runMain } from './run-main.ts';
+import { shardsCommand } from './shards/command.ts';
 import { runSteps } from './suite.ts';
 
 await runMain(() => main(process.argv.slice(2)));
@@ -24,6 +25,8 @@ async function main(args: readonly string[]): Promise<void> {
     await figuresCommand(rest);
   } else if (command === 'cluster') {
     await clusterCommand(rest);
+  } else if (command === 'shards') {
+    await shardsCommand(rest);
   } else {
     const options = readOptions(args, hostname());
     if (options === null) process.stdout.write(usage);

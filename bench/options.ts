@@ -100,12 +100,15 @@ export interface Options {
   readonly largePages: boolean;
   /** Added to both brokers' server.properties. */
   readonly properties: Readonly<Record<string, string>>;
+  /** The number of shards that Millrace keeps in use. If it is undefined, Millrace chooses. */
+  readonly shards?: number | undefined;
   readonly results: string;
 }
 
 export const usage = `usage: npm run bench -- [options]            the suite: about twenty minutes
        npm run bench -- figures [--help]     the figures of docs/performance.md, with warm brokers: about an hour
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
+       npm run bench -- shards [--help]      the cost of fixed loads with 1, 4 and 16 shards: about twelve minutes
        npm run bench -- report [--help]      an HTML page of results
        npm run bench -- compare A B [--help] what is better, worse, or the same
   --full              the whole load matrix, longer rounds, more rates: about two hours
@@ -135,6 +138,7 @@ ${Object.entries(axes)
                       else /dev/shm if there is one)
   --disk DIR          the same for a directory on a disk; the results have "disk" behind their names
   --property k=v      for both brokers' server.properties; may be repeated
+  --shards N          Millrace keeps N shards in use; the results have "shards=N" behind their names
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
 `;
 
@@ -170,6 +174,7 @@ const flags = {
   'log-root': { type: 'string' },
   disk: { type: 'string' },
   property: { type: 'string', multiple: true, default: [] },
+  shards: { type: 'string' },
   results: { type: 'string' },
 } satisfies ParseArgsConfig['options'];
 
@@ -220,6 +225,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     isOnDisk: values.disk !== undefined,
     largePages: false,
     properties: readProperties(values.property),
+    shards: values.shards === undefined ? undefined : readCount('--shards', values.shards),
     results: values.results ?? `results/${host}.jsonl`,
   });
 }
@@ -227,6 +233,11 @@ export function readOptions(args: readonly string[], host: string): Options | nu
 /** From the words behind `--property`. */
 export function readProperties(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s).slice(0, 2)));
+}
+
+export function readCount(name: string, text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${name} must be a positive integer, not "${text}"`);
+  return Number(text);
 }
 
 function checked(options: Options): Options {

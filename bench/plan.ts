@@ -69,6 +69,7 @@ export function unusual(options: Options): string[] {
     ...(sinkStores ? ['sink=stores'] : []),
     ...(freshPages ? ['pages=fresh'] : []),
     ...Object.entries(properties).map(([key, value]) => `${key}=${value}`),
+    ...(options.shards === undefined ? [] : [`shards=${options.shards}`]),
     ...(options.isOnDisk ? ['disk'] : []),
   ];
 }

@@ -1,5 +1,4 @@
 /** Where a run is: one line that is written over on a terminal, plain lines elsewhere. */
-import type { TargetName } from './target.ts';
 
 export interface Screen {
   readonly isTTY?: boolean;
@@ -47,7 +46,7 @@ export class Progress {
   }
 
   /** A round of the step begins; those below 0 are not counted. Said on a terminal only. */
-  round(target: TargetName, round: number, rounds: number): void {
+  round(target: string, round: number, rounds: number): void {
     if (this.screen.isTTY === true)
       this.show(`${this.stepText}: ${round < 0 ? 'first rounds' : `round ${round + 1} of ${rounds}`}, ${target}`);
   }

@@ -100,15 +100,20 @@ export function tableOf(run: RunResult): string {
     const cold = hasCold ? [oursCold, peerCold].map((side) => show(side?.cold[name] ?? Number.NaN)) : [];
     rows.push([name, cell(ours), cell(peer), cell(sink), times(ours, peer), times(ours, sink), ...cold]);
   }
-  const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
-  const lines = rows.map((row) =>
-    row.map((text, column) => (column === 0 ? text.padEnd(widths[0]) : text.padStart(widths[column]))).join('  '),
-  );
+  const lines = alignColumns(rows);
   const stalled = (run.stalled ?? []).map(({ round, target, figures, hasStalled }) => {
     const all = Object.entries(figures).map(([name, value]) => `${name} ${show(value)}`);
     return `round ${round + 1} does not count, ${target}${hasStalled ? ' (stalled)' : ''}: ${all.join(', ')}`;
   });
   return `\n${run.workload}\n${[...lines, ...stalled].join('\n')}\n`;
+}
+
+/** Aligns the first column to the left and the others to the right. */
+export function alignColumns(rows: readonly (readonly string[])[]): string[] {
+  const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
+  return rows.map((row) =>
+    row.map((text, column) => (column === 0 ? text.padEnd(widths[0]) : text.padStart(widths[column]))).join('  '),
+  );
 }
 
 function cell(figure: Spread | undefined): string {

@@ -8,7 +8,7 @@ import { runClient } from './load/run-client.ts';
 import { createTopic } from './load/topics.ts';
 import type { Options } from './options.ts';
 import { formatApache, startApache } from './peer/apache.ts';
-import { logRoot, writeNodeFiles } from './peer/node-properties.ts';
+import { logRoot, propertiesOf, writeNodeFiles } from './peer/node-properties.ts';
 import { startOurs } from './peer/ours.ts';
 import { residentMb } from './process-stats.ts';
 import type { Progress } from './progress.ts';
@@ -34,7 +34,7 @@ export async function runStart(options: Options, progress: Progress): Promise<Me
   for (let round = 0; round < options.rounds; round++) {
     for (const name of asked(options, round)) {
       progress.round(name, round, options.rounds);
-      const files = await writeNodeFiles(logRoot(options.logRoot), options.properties);
+      const files = await writeNodeFiles(logRoot(options.logRoot), propertiesOf(name, options));
       const cache = mkdtempSync(join(tmpdir(), 'millrace-compile-cache-'));
       try {
         if (name === 'peer') formatApache(files);

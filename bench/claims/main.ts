@@ -28,6 +28,7 @@ const usage = `usage: npm run bench:claims -- [options]      each claim in memor
   --warm S            seconds of each claim's load that warm fresh brokers first (${usualWarmSeconds}). With 0 the claims share
                       cold brokers, and all take less than an hour
   --ballast-gb N      as of \`npm run bench\` (12)
+  --shards N          Millrace keeps N shards in use; the results have "shards=N" behind their names
   --no-ours --no-peer leave one out
   --out PAGE          an HTML page with charts (.cache/bench/claims.html)
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
@@ -58,6 +59,7 @@ async function main(args: readonly string[]): Promise<void> {
       seconds: { type: 'string', default: '2' },
       'warm-up': { type: 'string', default: '0.7' },
       warm: { type: 'string', default: String(usualWarmSeconds) },
+      shards: { type: 'string' },
       ours: { type: 'boolean', default: true },
       peer: { type: 'boolean', default: true },
       out: { type: 'string', default: '.cache/bench/claims.html' },
@@ -78,7 +80,8 @@ async function main(args: readonly string[]): Promise<void> {
     const sides = [...(values.ours ? [] : ['--no-ours']), ...(values.peer ? [] : ['--no-peer']), '--no-sink'];
     const root = isOnDisk ? disk : values.memory;
     const where = ['--ballast-gb', values['ballast-gb'], ...(root === undefined ? [] : ['--log-root', root])];
-    return { isOnDisk, options: readOptions([...given, ...rounds, ...sides, ...where], hostname())! };
+    const shards = values.shards === undefined ? [] : ['--shards', values.shards];
+    return { isOnDisk, options: readOptions([...given, ...rounds, ...sides, ...where, ...shards], hostname())! };
   });
   if (values.list) {
     process.stdout.write(listOf(chosen, parts));
@@ -101,9 +104,11 @@ function listOf(chosen: readonly Claim[], parts: readonly Part[]): string {
 async function measureAll(chosen: readonly Claim[], parts: readonly Part[], out: string): Promise<void> {
   const logbook = new Logbook(process.stderr);
   const { progress } = logbook;
+  const { shards } = parts[0].options;
+  const suffix = shards === undefined ? '' : ` shards=${shards}`;
   progress.plan(
     parts.flatMap(({ isOnDisk, options }) =>
-      chosen.map((claim) => ({ name: workloadOf(claim, isOnDisk), seconds: secondsOf(claim.name, options) })),
+      chosen.map((claim) => ({ name: workloadOf(claim, isOnDisk) + suffix, seconds: secondsOf(claim.name, options) })),
     ),
   );
   for (const { isOnDisk, options: asked } of parts) {
@@ -112,7 +117,7 @@ async function measureAll(chosen: readonly Claim[], parts: readonly Part[], out:
       const shared = new SharedBrokers();
       try {
         for (const claim of chosen) {
-          const workload = workloadOf(claim, isOnDisk);
+          const workload = workloadOf(claim, isOnDisk) + suffix;
           progress.begin(workload);
           const isDone = await logbook.take(workload, options, async () => {
             return { ...(await measureClaim(claim.name, shared, options, progress)), details: {} };
@@ -126,7 +131,7 @@ async function measureAll(chosen: readonly Claim[], parts: readonly Part[], out:
       }
     });
   }
-  const runs = new Map(logbook.runs.map((run) => [run.workload, run]));
+  const runs = new Map(logbook.runs.map((run) => [run.workload.replace(suffix, ''), run]));
   if (runs.size > 0) {
     mkdirSync(dirname(out), { recursive: true });
     writeFileSync(out, renderPage(runs));

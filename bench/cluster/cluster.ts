@@ -6,7 +6,7 @@ import { type PreparedNode, prepareCluster } from '../../cli/cluster/prepare.ts'
 import { freeRange } from '../../test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';
 import { classpath, flags, quietLog } from '../peer/apache.ts';
-import { logRoot } from '../peer/node-properties.ts';
+import { logRoot, propertiesOf } from '../peer/node-properties.ts';
 import { launch, type Target } from '../target.ts';
 import { ClusterClient } from './cluster-client.ts';
 
@@ -42,7 +42,7 @@ export class BenchCluster {
   /** Leaves out the nodes that join `later`. */
   static async start(
     name: 'ours' | 'peer',
-    options: Pick<Options, 'logRoot' | 'properties'> & { readonly javaMemory?: readonly string[] },
+    options: Pick<Options, 'logRoot' | 'properties' | 'shards'> & { readonly javaMemory?: readonly string[] },
     shape: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
     later: readonly number[] = [],
   ): Promise<BenchCluster> {
@@ -53,7 +53,7 @@ export class BenchCluster {
       'log.retention.check.interval.ms': '100',
       'log.initial.task.delay.ms': '100',
       'millrace.metrics.listener': '',
-      ...options.properties,
+      ...propertiesOf(name, options),
     };
     const { nodes } = await prepareCluster({
       directory,

@@ -52,17 +52,52 @@ export async function produceFrames(load: ProduceLoad): Promise<FrameSet> {
   return { frames, answers, errorAt };
 }
 
-export function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
-  const body = {
-    acks,
-    timeoutMs: 30_000,
-    topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
-  };
-  return encodeFrame(produceKey, loadVersions.produce, acks === 0 ? '-1' : String(index), body);
+/**
+ * Each request carries one batch for each of `batchesPerRequest` consecutive partitions, as the requests of Java's
+ * producer do. The client sees only the first partition's error code, and the sink has no responses for these requests.
+ */
+export async function multiPartitionFrames(
+  { topic, connections, shape, acks }: Omit<ProduceLoad, 'nodes'>,
+  batchesPerRequest: number,
+): Promise<FrameSet> {
+  if (topic.partitions % batchesPerRequest !== 0) {
+    throw new Error(`${topic.partitions} partitions cannot be divided into requests of ${batchesPerRequest}`);
+  }
+  const requests: Buffer[] = [];
+  for (let first = 0; first < topic.partitions; first += batchesPerRequest) {
+    const partitionData = [];
+    for (let index = first; index < first + batchesPerRequest; index++) {
+      partitionData.push({ index, records: (await batchOf(shape, index)).bytes });
+    }
+    requests.push(await produceRequest(topic, partitionData, acks));
+  }
+  const frames = Array.from({ length: connections }, (_, connection) =>
+    requests.map((_, turn) => ({ connection, bytes: requests[(connection + turn) % requests.length] })),
+  ).flat();
+  const [good, bad] = await Promise.all([0, 1].map((code) => produceAnswer(topic, 0, code, batchesPerRequest)));
+  return { frames, answers: [], errorAt: acks === 0 ? 0 : whereTheyDiffer(good, bad) };
 }
 
-function produceAnswer(topic: Topic, index: number, errorCode: number): Promise<Buffer> {
-  const partitionResponses = [{ index, errorCode, baseOffset: 0n, logStartOffset: 0n }];
+export function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
+  return produceRequest(topic, [{ index, records }], acks);
+}
+
+function produceRequest(
+  topic: Topic,
+  partitionData: readonly { readonly index: number; readonly records: Uint8Array }[],
+  acks: number,
+): Promise<Buffer> {
+  const body = { acks, timeoutMs: 30_000, topicData: [{ name: topic.name, topicId: topic.id, partitionData }] };
+  return encodeFrame(produceKey, loadVersions.produce, acks === 0 ? '-1' : String(partitionData[0].index), body);
+}
+
+function produceAnswer(topic: Topic, first: number, errorCode: number, count = 1): Promise<Buffer> {
+  const partitionResponses = Array.from({ length: count }, (_, at) => ({
+    index: first + at,
+    errorCode,
+    baseOffset: 0n,
+    logStartOffset: 0n,
+  }));
   const responses = [{ name: topic.name, topicId: topic.id, partitionResponses }];
   return encodeAnswer(produceKey, loadVersions.produce, { responses });
 }

@@ -61,18 +61,36 @@ async function untilLed(client: WireClient, name: string, partitions: number): P
 
 /** Leaders are named before they serve: asks each partition until it answers. */
 async function untilServed(client: WireClient, name: string, count: number): Promise<void> {
+  for (let round = 0; round < 500; round++) {
+    if ((await latestOffsets(client, name, count)).every((one) => one.errorCode === 0)) return;
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+  throw new Error(`${name} is not served`);
+}
+
+async function latestOffsets(client: WireClient, name: string, count: number) {
   const partitions = Array.from({ length: count }, (_, partitionIndex) => ({
     partitionIndex,
     currentLeaderEpoch: -1,
     timestamp: latestTimestamp,
   }));
   const body = { replicaId: -1, isolationLevel: 0, topics: [{ name, partitions }] };
-  for (let round = 0; round < 500; round++) {
-    const { topics } = await client.call<ListOffsetsResponse>(listOffsets.key, listOffsets.version, body);
-    if (topics[0].partitions.every((one) => one.errorCode === 0)) return;
-    await new Promise((resolve) => setTimeout(resolve, 20));
+  const { topics } = await client.call<ListOffsetsResponse>(listOffsets.key, listOffsets.version, body);
+  return topics[0].partitions;
+}
+
+/** Throws unless the end offsets of the topic's partitions add up to `expected`. */
+export async function checkRecordCount(port: number, topic: Topic, expected: number): Promise<void> {
+  const client = await WireClient.connect(port);
+  try {
+    const partitions = await latestOffsets(client, topic.name, topic.partitions);
+    const failed = partitions.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw new Error(`listing the offsets of ${topic.name}: error ${failed.errorCode}`);
+    const count = partitions.reduce((sum, { offset }) => sum + Number(offset), 0);
+    if (count !== expected) throw new Error(`${topic.name} has ${count} records instead of ${expected}`);
+  } finally {
+    client.close();
   }
-  throw new Error(`${name} is not served`);
 }
 
 export async function deleteTopic(port: number, topic: Topic): Promise<void> {

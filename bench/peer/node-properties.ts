@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../test/support/nodes/free-port.ts';
+import type { Options } from '../options.ts';
 
 export interface NodeFiles {
   readonly directory: string;
@@ -16,6 +17,20 @@ export interface NodeFiles {
 /** In memory where the system has such a place, so that the disk is not what is measured. */
 export function logRoot(asked: string | undefined): string {
   return asked ?? (existsSync('/dev/shm') ? '/dev/shm' : tmpdir());
+}
+
+/** The properties that keep this number of shards in use, however many cores the host has. */
+export function shardProperties(shards: number): Record<string, string> {
+  const count = String(shards);
+  return { 'num.io.threads': count, 'millrace.shards.max': count, 'millrace.shards.min': count };
+}
+
+/** Apache Kafka keeps its default number of request threads, whatever `shards` is. */
+export function propertiesOf(
+  name: 'ours' | 'peer',
+  { properties, shards }: Pick<Options, 'properties' | 'shards'>,
+): Readonly<Record<string, string>> {
+  return name === 'ours' && shards !== undefined ? { ...properties, ...shardProperties(shards) } : properties;
 }
 
 export async function writeNodeFiles(

@@ -4,10 +4,11 @@ import { join, resolve } from 'node:path';
 import { launch, type Target } from '../target.ts';
 import type { NodeFiles } from './node-properties.ts';
 
-const entry = resolve(import.meta.dirname, '../../bin/millrace.js');
+const thisCheckout = resolve(import.meta.dirname, '../..');
+const entry = 'bin/millrace.js';
 
-export function canStartOurs(): boolean {
-  return existsSync(entry);
+export function canStartOurs(checkout = thisCheckout): boolean {
+  return existsSync(join(checkout, entry));
 }
 
 /** `compileCache` holds what Node compiled: empty for a cold start. */
@@ -16,11 +17,12 @@ export function startOurs(
   compileCache = join(files.directory, 'compile-cache'),
   env: Readonly<Record<string, string>> = {},
   spawned?: (pid: number) => void,
+  checkout = thisCheckout,
 ): Promise<Target> {
   return launch({
     name: 'ours',
     command: process.execPath,
-    args: [entry, files.file],
+    args: [join(checkout, entry), files.file],
     env: { NODE_COMPILE_CACHE: compileCache, ...env },
     port: files.port,
     directory: files.directory,

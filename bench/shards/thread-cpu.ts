@@ -1,0 +1,53 @@
+/** The CPU time of a process and of its threads, from /proc/PID/task. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { cpuSeconds, ticksPerSecond } from '../process-stats.ts';
+
+export interface CpuSample {
+  /** Includes threads that have exited, but is only precise to a clock tick. */
+  readonly processSeconds: number;
+  /** By thread id, precise to a nanosecond. */
+  readonly threadSeconds: ReadonlyMap<number, number>;
+}
+
+/** CPU seconds between two samples. */
+export interface CpuUsage {
+  readonly total: number;
+  readonly busiestThread: number;
+  readonly mainThread: number;
+}
+
+/** Call it before a load. The returned function gives the usage since then. */
+export function watchCpu(pid: number): () => CpuUsage {
+  // User time and system time are each rounded down to a tick.
+  const roundingSeconds = 2 / ticksPerSecond();
+  const before = sampleCpu(pid);
+  return () => usageBetween(before, sampleCpu(pid), pid, roundingSeconds);
+}
+
+function sampleCpu(pid: number): CpuSample {
+  const threadSeconds = new Map<number, number>();
+  for (const id of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      const [runNs] = readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ');
+      threadSeconds.set(Number(id), Number(runNs) / 1e9);
+    } catch (error) {
+      // The thread has exited since the directory was listed.
+      if (!['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    }
+  }
+  if (!threadSeconds.has(pid)) throw new Error(`/proc/${pid}/task/${pid}/schedstat cannot be read`);
+  return { processSeconds: cpuSeconds(pid), threadSeconds };
+}
+
+/** The total is the sum over the threads, unless the process's own counter shows that exited threads are missing. */
+export function usageBetween(before: CpuSample, after: CpuSample, pid: number, roundingSeconds: number): CpuUsage {
+  const usedBy = (id: number): number => after.threadSeconds.get(id)! - (before.threadSeconds.get(id) ?? 0);
+  const threads = [...after.threadSeconds.keys()].map(usedBy);
+  const ofThreads = threads.reduce((sum, seconds) => sum + seconds, 0);
+  const ofProcess = after.processSeconds - before.processSeconds;
+  return {
+    total: ofProcess - ofThreads > roundingSeconds ? ofProcess : ofThreads,
+    busiestThread: Math.max(...threads),
+    mainThread: usedBy(pid),
+  };
+}

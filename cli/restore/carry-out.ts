@@ -8,6 +8,7 @@ import { fill } from './fill.ts';
 import { restoreGroup } from './groups.ts';
 import { patiently } from './leader.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
+import { skipProducerIds } from './producer-ids.ts';
 import { createTopic, openTopics } from './target.ts';
 
 export interface RestoreOutcome {
@@ -33,6 +34,8 @@ export async function carryOut(
   watcher: Watcher,
 ): Promise<RestoreOutcome> {
   const client = lanes[0]!;
+  const refusal = plan.nextProducerId === null ? null : await skipProducerIds(client, plan.nextProducerId);
+  const warnings = refusal === null ? [] : [refusal];
   const pins = await pin(place, plan);
   const topicIds = new Map<PlannedTopic, string>();
   await inParallel(plan.topics, requestsAtOnce, async (topic) => {
@@ -55,7 +58,6 @@ export async function carryOut(
       : [];
   });
   for (const some of inPieces(starts)) await patiently(() => client.admin.deleteRecords(some));
-  const warnings: string[] = [];
   await inParallel(plan.groups, requestsAtOnce, async (group) => {
     const warning = await restoreGroup(client, group);
     if (warning !== null) warnings.push(warning);

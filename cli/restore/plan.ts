@@ -75,6 +75,8 @@ export interface RestorePlan {
   readonly topics: readonly PlannedTopic[];
   readonly groups: readonly PlannedGroup[];
   readonly access: PlannedAccess;
+  /** The lowest producer id from now on, if the whole cluster is restored and no topic brings that id; else null. */
+  readonly nextProducerId: bigint | null;
   /** What the user should know, in sentences. */
   readonly notes: readonly string[];
   /** Those that need no flag are also among the notes. */
@@ -129,6 +131,10 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
     topics,
     groups: all.filter(({ name }) => !active.has(name)),
     access,
+    nextProducerId:
+      choice.whole === null || topics.length > 0
+        ? null
+        : firstProducerId(BigInt(choice.whole.highestProducerId), facts.nowMs),
     notes: grouped([...notes, ...differences.filter(({ needsFlag }) => !needsFlag).map(differenceText)]),
     differences,
     obstacle,

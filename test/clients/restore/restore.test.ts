@@ -4,6 +4,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { sendStep } from '../../../cli/restore/leader.ts';
+import { skipProducerIds } from '../../../cli/restore/producer-ids.ts';
 import { unfinishedRestores } from '../../../cli/restore/unfinished.ts';
 import { allRules, createRules } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
@@ -141,6 +142,7 @@ test('a user without Alter on the cluster can neither restore nor send its reque
   const { topics } = await hers.call(apiKey.CreateTopics, { topics: [{ ...topic, unknownTaggedFields }] });
   assert.equal(topics[0]!.errorMessage, 'A restore needs Alter on the cluster.');
   assert.ok(!(await client.admin.topics()).includes('hers'));
+  assert.match((await skipProducerIds(hers, 1n << 40n))!, /^New producers may get the ids.*needs Alter/);
 });
 
 test('a group with members stops the restore before anything is written, unless it is left out', async () => {

@@ -118,7 +118,7 @@ function kcatRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
 function latencyRound(side: Side, { seconds, rateFactor }: RoundOptions): Promise<Figures> {
   return withTopic(side, connections, async (topic) => {
     const rate = rateFactor * latencyRecordsPerSecond;
-    const load = { partitions: connections, rate, acks, warmUpSeconds: 0.2, seconds };
+    const load = { partitions: connections, rate, acks, warmUpSeconds: Math.min(0.5, seconds), seconds };
     const { p50, p99 } = await measureLatency([side.port], topic, load);
     return { 'p50 ms': p50 / 1000, 'p99 ms': p99 / 1000 };
   });

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
+import { test } from 'node:test';
+import { multiPartitionFrames } from '../../../bench/load/frames.ts';
+import { encodeAnswer } from '../../../bench/load/wire-client.ts';
+import { readOptions } from '../../../bench/options.ts';
+import { propertiesOf } from '../../../bench/peer/node-properties.ts';
+import { planOf } from '../../../bench/plan.ts';
+import { parseColumns } from '../../../bench/shards/columns.ts';
+import { readShardsOptions } from '../../../bench/shards/options.ts';
+import { linesOf } from '../../../bench/shards/results.ts';
+import { tableOfRow } from '../../../bench/shards/table.ts';
+import { usageBetween } from '../../../bench/shards/thread-cpu.ts';
+import { decodeProduceRequest } from '../../../engine/protocol/generated/produce-request.js';
+import { decodeRequestHeader } from '../../../engine/protocol/generated/request-header.js';
+import { Reader } from '../../../engine/protocol/reader.ts';
+import { parseRuns } from '../../../tools/figures/runs.ts';
+
+const fourShards = { 'num.io.threads': '4', 'millrace.shards.max': '4', 'millrace.shards.min': '4' };
+
+test('a column is a number of shards, a number of cores, the defaults or Apache Kafka', () => {
+  assert.deepEqual(parseColumns('4,cores=64,default@some/where,kafka'), [
+    { label: 'shards=4', name: 'ours', properties: fourShards },
+    { label: 'cores=64', name: 'ours', properties: { 'millrace.cores': '64' } },
+    { label: 'default@where', name: 'ours', properties: {}, checkout: resolve('some/where') },
+    { label: 'kafka', name: 'peer', properties: {} },
+  ]);
+});
+
+test('rows are measured in their own order, and bad options are refused with their cause', () => {
+  assert.deepEqual(readShardsOptions(['--rows', 'latency,rest'], 'host')!.rows, ['rest', 'latency']);
+  assert.equal(readShardsOptions(['--help'], 'host'), null);
+  for (const [args, message] of [
+    ['--shards 0', /shards must be a positive integer/],
+    ['--shards cores=x', /cores must be a positive integer/],
+    ['--shards 1,,4', /a column is .* not ""/],
+    ['--shards kafka@here', /a column is .* not "kafka"/],
+    ['--shards 4,1,4', /shards=4 twice/],
+    ['--rows fetch', /there is no row "fetch"/],
+    ['--seconds 0', /--seconds must be a positive number/],
+    ['--rate-factor fast', /--rate-factor must be a positive number/],
+    ['--port 1', /must be given together/],
+    ['--port 1 --pid 1 --shards 4', /starts no broker/],
+  ] as const) {
+    assert.throws(() => readShardsOptions(args.split(' '), 'host'), message);
+  }
+});
+
+test('--shards of the suite configures only Millrace, and is part of the names of results', () => {
+  const options = readOptions(['--workload', 'fetch', '--point', 'batch=1m', '--shards', '4'], 'host')!;
+  assert.deepEqual([propertiesOf('ours', options), propertiesOf('peer', options)], [fourShards, {}]);
+  assert.deepEqual(
+    planOf(options).map(({ name }) => name),
+    ['fetch shards=4', 'produce batch=1m shards=4'],
+  );
+  assert.throws(() => readOptions(['--shards', '1,2'], 'host'), /--shards must be a positive integer/);
+});
+
+test('requests carry many partitions, and each connection starts with other ones', async () => {
+  const topic = { name: 'bench', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 6 };
+  const load = { topic, connections: 2, shape: { recordBytes: 100, records: 1 }, acks: -1 };
+  const { frames, errorAt } = await multiPartitionFrames(load, 3);
+  const sent = frames.map(({ connection, bytes }) => {
+    const reader = new Reader(bytes.subarray(4));
+    decodeRequestHeader(reader, 2);
+    return `${connection}: ${decodeProduceRequest(reader, 13).topicData[0].partitionData.map(({ index }) => index)}`;
+  });
+  assert.deepEqual(sent, ['0: 0,1,2', '0: 3,4,5', '1: 3,4,5', '1: 0,1,2']);
+  const partitionResponses = [3, 4, 5].map((index) => ({ index, errorCode: index === 3 ? 56 : 0 }));
+  const response = await encodeAnswer(0, 13, { responses: [{ topicId: topic.id, partitionResponses }] });
+  assert.equal(response.readInt16BE(errorAt), 56);
+  await assert.rejects(multiPartitionFrames(load, 4), /6 partitions cannot be divided into requests of 4/);
+});
+
+test('CPU time includes threads that started or exited between the samples', () => {
+  const sample = (processSeconds: number, threads: Record<number, number>) => ({
+    processSeconds,
+    threadSeconds: new Map(Object.entries(threads).map(([id, seconds]) => [Number(id), seconds])),
+  });
+  const before = sample(30, { 7: 10, 8: 20 });
+  assert.deepEqual(usageBetween(before, sample(36.01, { 7: 11, 8: 22, 9: 3 }), 7, 0.02), {
+    total: 6,
+    busiestThread: 3,
+    mainThread: 1,
+  });
+  assert.equal(usageBetween(before, sample(35, { 7: 11 }), 7, 0.02).total, 5);
+});
+
+const [one, four, kafka] = parseColumns('1,4,kafka');
+const cells = [
+  { column: one, rounds: [1, 2, 3].map((cpu) => ({ 'broker CPU us': cpu, 'main thread CPU us': 0.5 })) },
+  { column: four, rounds: [6, 6, 6].map((cpu) => ({ 'broker CPU us': cpu, 'main thread CPU us': 1 })) },
+  { column: kafka, rounds: [4, 4, 40].map((cpu) => ({ 'broker CPU us': cpu })) },
+].map((cell) => ({ ...cell, warmth: undefined }));
+
+test('the table has medians, and ratios to the reference columns that were measured', () => {
+  assert.deepEqual(tableOfRow('one-record', cells).split('\n'), [
+    '',
+    'one-record               shards=1  shards=4     kafka',
+    'broker CPU us         2 (1.5-2.5)   6 (6-6)  4 (4-22)',
+    '  to Apache Kafka            0.5x      1.5x',
+    '  to one shard                           3x        2x',
+    'main thread CPU us  0.5 (0.5-0.5)   1 (1-1)',
+    '',
+  ]);
+  assert.doesNotMatch(tableOfRow('one-record', cells.slice(1)), /one shard/);
+});
+
+test('each column of Millrace is a line of results with Apache Kafka as its peer, and without paths', () => {
+  const args = ['--log-root', '/some/logs', '--results', '/some/file', '--rate-factor', '2'];
+  const textOf = (chosen: typeof cells): string =>
+    linesOf({ row: 'one-record', cells: chosen, doubts: [] }, readShardsOptions(args, 'host')!, 'now')
+      .map((line) => JSON.stringify(line))
+      .join('\n');
+  const mediansOf = (chosen: typeof cells) =>
+    parseRuns(textOf(chosen)).map(({ workload, summary }) => [
+      workload,
+      ...[summary.ours, summary.peer].map((figures) => figures?.['broker CPU us'].median),
+    ]);
+  assert.deepEqual(mediansOf(cells), [
+    ['fixed-load one-record shards=1 rate-factor=2', 2, 4],
+    ['fixed-load one-record shards=4 rate-factor=2', 6, 4],
+  ]);
+  assert.deepEqual(mediansOf(cells.slice(2)), [['fixed-load one-record kafka rate-factor=2', undefined, 4]]);
+  assert.doesNotMatch(textOf(cells), /\/some/);
+});

@@ -1,69 +1,18 @@
 /*
  * TLS for the sockets of one thread (engine/io/net/native-tls.ts): decrypts into memory that the caller names, and
  * encrypts from where the bytes lie. Node's streams copy each byte several times, and call JavaScript for every 16 KB.
- *
- * OpenSSL is the one in Node, which exports its functions. Those used are declared below; they have not changed since
- * OpenSSL 3.0.
  */
 #define NAPI_VERSION 8
 #define _GNU_SOURCE
 #include <errno.h>
 #include <limits.h>
 #include <node_api.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "addon.h"
-
-typedef struct ssl_st SSL;
-typedef struct ssl_ctx_st SSL_CTX;
-typedef struct bio_st BIO;
-typedef struct evp_pkey_st EVP_PKEY;
-typedef struct x509_store_st X509_STORE;
-typedef struct x509_st X509;
-typedef struct x509_store_ctx_st X509_STORE_CTX;
-
-#define optional extern __attribute__((weak))
-optional unsigned int OPENSSL_version_major(void);
-optional SSL *SSL_new(SSL_CTX *context);
-optional void SSL_free(SSL *ssl);
-optional int SSL_set_fd(SSL *ssl, int fd);
-optional void SSL_set_accept_state(SSL *ssl);
-optional void SSL_set_verify(SSL *ssl, int mode, int (*verify)(int, X509_STORE_CTX *));
-optional int SSL_do_handshake(SSL *ssl);
-optional int SSL_read(SSL *ssl, void *into, int length);
-optional int SSL_write(SSL *ssl, const void *from, int length);
-optional int SSL_has_pending(const SSL *ssl);
-optional int SSL_shutdown(SSL *ssl);
-optional int SSL_get_error(const SSL *ssl, int result);
-optional long SSL_ctrl(SSL *ssl, int command, long number, void *pointer);
-optional void SSL_set_read_ahead(SSL *ssl, int yes);
-optional void SSL_set_default_read_buffer_len(SSL *ssl, size_t length);
-optional X509 *SSL_get1_peer_certificate(const SSL *ssl);
-optional const void *TLS_server_method(void);
-optional SSL_CTX *SSL_CTX_new(const void *method);
-optional void SSL_CTX_free(SSL_CTX *context);
-optional long SSL_CTX_ctrl(SSL_CTX *context, int command, long number, void *pointer);
-optional unsigned long SSL_CTX_set_options(SSL_CTX *context, unsigned long options);
-optional int SSL_CTX_set_cipher_list(SSL_CTX *context, const char *names);
-optional int SSL_CTX_set_ciphersuites(SSL_CTX *context, const char *names);
-optional int SSL_CTX_use_certificate(SSL_CTX *context, X509 *certificate);
-optional int SSL_CTX_use_PrivateKey(SSL_CTX *context, EVP_PKEY *key);
-optional int SSL_CTX_check_private_key(const SSL_CTX *context);
-optional int SSL_CTX_add_client_CA(SSL_CTX *context, X509 *certificate);
-optional X509_STORE *SSL_CTX_get_cert_store(const SSL_CTX *context);
-optional int X509_STORE_add_cert(X509_STORE *store, X509 *certificate);
-optional int X509_STORE_set_flags(X509_STORE *store, unsigned long flags);
-optional BIO *BIO_new_mem_buf(const void *bytes, int length);
-optional int BIO_free(BIO *bio);
-optional X509 *PEM_read_bio_X509(BIO *bio, X509 **into, void *password, void *data);
-optional EVP_PKEY *PEM_read_bio_PrivateKey(BIO *bio, EVP_PKEY **into, void *password, void *data);
-optional void EVP_PKEY_free(EVP_PKEY *key);
-optional int i2d_X509(const X509 *certificate, unsigned char **into);
-optional void X509_free(X509 *certificate);
-optional unsigned long ERR_peek_last_error(void);
-optional void ERR_clear_error(void);
-optional const char *ERR_reason_error_string(unsigned long error);
+#include "node-openssl.h"
 
 enum { control_mode = 33, control_cache_mode = 44, control_min = 123, control_max = 124, control_chain = 89 };
 enum { no_compression = 1 << 17, no_tickets = 1 << 14, server_preference = 1 << 22, no_renegotiation = 1 << 30 };
@@ -82,10 +31,47 @@ typedef struct {
   char reason[160];
 } Tls;
 
+/*
+ * Connections on their way to another thread, each under the number of its descriptor's offer (descriptors.c), which is
+ * never used again. One thread answers for each, and frees it if it ends before another has taken it.
+ */
+typedef struct Offer {
+  struct Offer *next;
+  const Tls *owner;
+  int64_t number;
+  SSL *ssl;
+} Offer;
+static pthread_mutex_t offers_lock = PTHREAD_MUTEX_INITIALIZER;
+static Offer *offers;
+
+static void add_offer(Offer *offer) {
+  pthread_mutex_lock(&offers_lock);
+  offer->next = offers;
+  offers = offer;
+  pthread_mutex_unlock(&offers_lock);
+}
+
+/* Removes the offer with this number, or any offer of this owner; NULL if there is none */
+static Offer *remove_offer(int64_t wanted, const Tls *owner) {
+  pthread_mutex_lock(&offers_lock);
+  Offer **at = &offers;
+  while (*at != NULL && (*at)->number != wanted && (*at)->owner != owner) at = &(*at)->next;
+  Offer *offer = *at;
+  if (offer != NULL) *at = offer->next;
+  pthread_mutex_unlock(&offers_lock);
+  return offer;
+}
+
+static void free_offer(Offer *offer) {
+  SSL_free(offer->ssl);
+  free(offer);
+}
+
 static void release(napi_env env, void *data, void *hint) {
   (void)env;
   (void)hint;
   Tls *tls = data;
+  for (Offer *offer; (offer = remove_offer(-1, tls)) != NULL;) free_offer(offer);
   for (int slot = 0; slot < tls->slots; slot++)
     if (tls->connections[slot] != NULL) SSL_free(tls->connections[slot]);
   free(tls->connections);
@@ -161,6 +147,18 @@ static int add_key(SSL_CTX *context, const char *pem) {
   return is_good;
 }
 
+static int is_known(void) {
+  return OPENSSL_version_major != NULL && OPENSSL_version_major() == 3 && SSL_CTX_new != NULL &&
+         SSL_get1_peer_certificate != NULL && SSL_set_default_read_buffer_len != NULL &&
+         SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
+}
+
+/* isKnown(): 1 if Node has an OpenSSL that this file can use */
+static napi_value call_is_known(napi_env env, napi_callback_info info) {
+  (void)info;
+  return number(env, is_known());
+}
+
 /*
  * context(key, chain, trusted, ciphers, suites, min, max): what connections of a listener have in common; the texts are
  * in PEM, and `trusted` may be empty. null: this OpenSSL is not known, or does not take them.
@@ -174,9 +172,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
       napi_get_value_int32(env, given[6], &versions[1]) != napi_ok)
     return refuse(env, "context takes five texts and two versions");
   char *texts[5];
-  int is_good = OPENSSL_version_major != NULL && OPENSSL_version_major() == 3 && SSL_CTX_new != NULL &&
-                SSL_get1_peer_certificate != NULL && SSL_set_default_read_buffer_len != NULL &&
-                SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
+  int is_good = is_known();
   for (int i = 0; i < 5; i++) is_good &= (texts[i] = take_text(env, given[i])) != NULL;
   SSL_CTX *context = is_good ? SSL_CTX_new(TLS_server_method()) : NULL;
   if (context != NULL) {
@@ -199,6 +195,18 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
   return napi_get_null(env, &value) == napi_ok ? value : NULL;
 }
 
+/* False: there is no memory for so many slots */
+static int make_slot(Tls *tls, int slot) {
+  if (slot < tls->slots) return 1;
+  int slots = slot < 64 ? 64 : slot * 2;
+  SSL **connections = realloc(tls->connections, (size_t)slots * sizeof *connections);
+  if (connections == NULL) return 0;
+  memset(connections + tls->slots, 0, (size_t)(slots - tls->slots) * sizeof *connections);
+  tls->connections = connections;
+  tls->slots = slots;
+  return 1;
+}
+
 /* accept(slot, fd, context, verify): begins the server's side on a descriptor, which stays the caller's */
 static napi_value call_accept(napi_env env, napi_callback_info info) {
   napi_value given[4];
@@ -212,14 +220,7 @@ static napi_value call_accept(napi_env env, napi_callback_info info) {
       napi_get_value_int32(env, given[3], &verify) != napi_ok)
     return refuse(env, "accept takes a slot, a descriptor, a context and how to verify");
   Tls *tls = data;
-  if (slot >= tls->slots) {
-    int slots = slot < 64 ? 64 : slot * 2;
-    SSL **connections = realloc(tls->connections, (size_t)slots * sizeof *connections);
-    if (connections == NULL) return number(env, -ENOMEM);
-    memset(connections + tls->slots, 0, (size_t)(slots - tls->slots) * sizeof *connections);
-    tls->connections = connections;
-    tls->slots = slots;
-  }
+  if (!make_slot(tls, slot)) return number(env, -ENOMEM);
   if (tls->connections[slot] != NULL) return refuse(env, "the slot is taken");
   ERR_clear_error();
   SSL *ssl = SSL_new(context);
@@ -383,6 +384,72 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
   return number(env, 0);
 }
 
+/* offer(slot, number): takes the connection out of its slot, with the bytes that it has buffered */
+static napi_value call_offer(napi_env env, napi_callback_info info) {
+  napi_value given[2];
+  int32_t slot = -1;
+  int64_t offered;
+  Tls *tls;
+  SSL *ssl = begin(env, info, given, 2, &tls);
+  if (ssl == NULL || napi_get_value_int64(env, given[1], &offered) != napi_ok || offered < 0)
+    return refuse(env, "offer takes a slot in use and the number of an offer");
+  Offer *offer = malloc(sizeof *offer);
+  if (offer == NULL) return number(env, -ENOMEM);
+  napi_get_value_int32(env, given[0], &slot);
+  tls->connections[slot] = NULL;
+  *offer = (Offer){.owner = tls, .number = offered, .ssl = ssl};
+  add_offer(offer);
+  return number(env, 0);
+}
+
+/* Reads the arguments, of which the first is the number of an offer; returns this thread's state, or NULL */
+static Tls *begin_offer(napi_env env, napi_callback_info info, napi_value *given, size_t count, int64_t *offered) {
+  void *data = NULL;
+  size_t got = count;
+  int is_good = napi_get_cb_info(env, info, &got, given, NULL, NULL) == napi_ok && got >= count &&
+                napi_get_instance_data(env, &data) == napi_ok && napi_get_value_int64(env, given[0], offered) == napi_ok;
+  return is_good ? data : NULL;
+}
+
+/* hold(number): this thread answers for the offer from now on, or with `discard` frees it. -ENOENT: it is gone. */
+static napi_value hold_or_discard(napi_env env, napi_callback_info info, int holds) {
+  napi_value given[1];
+  int64_t offered;
+  Tls *tls = begin_offer(env, info, given, 1, &offered);
+  if (tls == NULL) return refuse(env, "hold and discard take the number of an offer");
+  Offer *offer = remove_offer(offered, NULL);
+  if (offer == NULL) return number(env, -ENOENT);
+  offer->owner = tls;
+  if (holds) add_offer(offer);
+  else free_offer(offer);
+  return number(env, 0);
+}
+
+static napi_value call_hold(napi_env env, napi_callback_info info) { return hold_or_discard(env, info, 1); }
+static napi_value call_discard(napi_env env, napi_callback_info info) { return hold_or_discard(env, info, 0); }
+
+/* take(number, slot, fd): continues an offered connection on a descriptor, which stays the caller's */
+static napi_value call_take(napi_env env, napi_callback_info info) {
+  napi_value given[3];
+  int32_t slot, fd;
+  int64_t offered;
+  Tls *tls = begin_offer(env, info, given, 3, &offered);
+  if (tls == NULL || napi_get_value_int32(env, given[1], &slot) != napi_ok || slot < 0 ||
+      napi_get_value_int32(env, given[2], &fd) != napi_ok)
+    return refuse(env, "take takes the number of an offer, a slot and a descriptor");
+  if (!make_slot(tls, slot)) return number(env, -ENOMEM);
+  if (tls->connections[slot] != NULL) return refuse(env, "the slot is taken");
+  Offer *offer = remove_offer(offered, NULL);
+  if (offer == NULL) return number(env, -ENOENT);
+  if (SSL_set_fd(offer->ssl, fd) != 1) {
+    free_offer(offer);
+    return number(env, -ENOMEM);
+  }
+  tls->connections[slot] = offer->ssl;
+  free(offer);
+  return number(env, 0);
+}
+
 /* reason(): why the last call failed */
 static napi_value call_reason(napi_env env, napi_callback_info info) {
   void *data = NULL;
@@ -396,7 +463,8 @@ NAPI_MODULE_INIT() {
   const Export functions[] = {
       {"context", call_context}, {"accept", call_accept}, {"handshake", call_handshake}, {"read", call_read},
       {"write", call_write}, {"hasPending", call_has_pending}, {"certificate", call_certificate}, {"shutDown", call_shut_down},
-      {"close", call_close}, {"reason", call_reason},
+      {"close", call_close}, {"reason", call_reason}, {"isKnown", call_is_known}, {"offer", call_offer},
+      {"hold", call_hold}, {"discard", call_discard}, {"take", call_take},
   };
   if (!export_functions(env, exports, functions, sizeof functions / sizeof *functions)) return NULL;
   Tls *tls = calloc(1, sizeof *tls);

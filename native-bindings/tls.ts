@@ -5,6 +5,8 @@ import { loadPrebuilt } from './load-native.ts';
  * bytes, a negative one is an errno.
  */
 export interface NativeTls {
+  /** 1 if Node has an OpenSSL that tls.c can use. */
+  isKnown(): number;
   /**
    * The shared settings of a listener's connections. `trusted` may be empty; `ciphers` are for TLS 1.2 and `suites` for
    * TLS 1.3. Null: Node's OpenSSL has an unknown version, or refuses the settings.
@@ -33,6 +35,17 @@ export interface NativeTls {
   shutDown(slot: number): number;
   /** Call this before the socket is closed. */
   close(slot: number): number;
+  /**
+   * Takes the connection out of its slot, with the bytes that it has buffered, and offers it to other threads under the
+   * number of its descriptor's offer. It is freed if this thread ends before another has called `hold` or `take`.
+   */
+  offer(slot: number, offer: number): number;
+  /** The offer is freed when this thread ends, and no longer when the one that made it does. */
+  hold(offer: number): number;
+  /** Continues an offered connection on a descriptor of this thread. */
+  take(offer: number, slot: number, fd: number): number;
+  /** Frees an offer, unless it was taken. */
+  discard(offer: number): number;
   /** Why the last handshake, read or write failed. */
   reason(): string;
 }

@@ -207,6 +207,9 @@ class ShardThread {
       case 'receive':
         this.receive(command);
         break;
+      case 'moveConnections':
+        this.shard.connections.move(command.to, command.ids);
+        break;
       case 'certificates':
         this.tls.renew(command.listener, command.material);
         break;
@@ -294,9 +297,9 @@ class ShardThread {
     this.shard.connections.leave(address);
   }
 
-  private adopt({ fd, address, listener, moved }: Extract<ShardCommand, { kind: 'adopt' }>): void {
+  private adopt({ fd, address, listener, moved, tlsOffer }: Extract<ShardCommand, { kind: 'adopt' }>): void {
     const entrance = this.entrance(listener, (transport) => this.shard.adopt(transport, listener, moved));
-    const isTaken = !this.isClosing && adopt(fd, address, entrance);
+    const isTaken = !this.isClosing && adopt(fd, address, entrance, tlsOffer);
     if (!isTaken) this.shard.connections.leave(address);
     this.report({ kind: 'adopted', fd });
   }

@@ -15,7 +15,7 @@ import type { Init } from '../protocol/types.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { randomUuid, reservedUuid, uuidToBytes } from '../protocol/uuid.ts';
 import { type SubscriptionConfigs, type WantedMetrics, wantedOf } from './client-subscriptions.ts';
-import type { Peer, Request } from './request.ts';
+import type { Request } from './request.ts';
 
 export interface ClientTelemetryOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -30,7 +30,7 @@ export interface ClientTelemetryOptions {
   pushed(push: ClientPush): void;
 }
 
-interface Instance extends WantedMetrics {
+export interface TelemetryInstance extends WantedMetrics {
   readonly id: string;
   readonly subscriptionId: number;
   askedAtMs: number;
@@ -55,7 +55,6 @@ const leastCostBytes = 1024;
  */
 export class ClientTelemetry {
   private readonly options: ClientTelemetryOptions;
-  private readonly instances = new WeakMap<Peer, Instance>();
   /** The time until which the pushes so far have used up `bytesPerSecond`. */
   private paidUntilMs = never;
 
@@ -96,7 +95,7 @@ export class ClientTelemetry {
     return code;
   }
 
-  private refusal(instance: Instance, request: PushTelemetryRequest): number {
+  private refusal(instance: TelemetryInstance, request: PushTelemetryRequest): number {
     if (instance.isTerminating) return errorCode.INVALID_REQUEST;
     const nowMs = this.options.clock.monotonicMs();
     if (instance.mayPush || nowMs - instance.pushedAtMs >= instance.intervalMs) {
@@ -109,7 +108,7 @@ export class ClientTelemetry {
   }
 
   private take(
-    { id, intervalMs, metrics: subscribed }: Instance,
+    { id, intervalMs, metrics: subscribed }: TelemetryInstance,
     request: PushTelemetryRequest,
     context: Request,
   ): number {
@@ -143,7 +142,7 @@ export class ClientTelemetry {
   }
 
   /** A client begins anew when other metrics are wanted of it. */
-  private instanceOf(id: string, { peer, clientId }: Request): Instance {
+  private instanceOf(id: string, { peer, clientId }: Request): TelemetryInstance {
     const wanted = wantedOf(this.options.subscriptions(), {
       client_instance_id: id,
       client_id: clientId,
@@ -152,11 +151,11 @@ export class ClientTelemetry {
       client_source_address: peer.identity.host,
     });
     const subscriptionId = this.subscriptionIdOf(id, wanted);
-    const known = this.instances.get(peer);
+    const known = peer.telemetry;
     if (known?.id === id && known.subscriptionId === subscriptionId) return known;
     const fresh = { askedAtMs: never, pushedAtMs: never, mayPush: false, mayAsk: false, isTerminating: false };
     const instance = { ...wanted, ...fresh, id, subscriptionId };
-    this.instances.set(peer, instance);
+    peer.telemetry = instance;
     return instance;
   }
 

@@ -11,7 +11,7 @@ import { type ExchangePort, isProtocolError, type Peer, Request, readClientId, r
 export interface DispatchedConnection {
   readonly peer: Peer;
   /** The last request in flight that came before the exchange. */
-  newestBefore(exchange: ExchangePort): { readonly overlapsKey: number } | undefined;
+  newestBefore(exchange: ExchangePort): Pick<ExchangePort, 'overlapsKey' | 'isOfReplica'> | undefined;
   proceed(): void;
 }
 
@@ -49,7 +49,7 @@ export class Dispatcher {
   }
 
   private startOrThrow(exchange: ExchangePort, connection: DispatchedConnection): boolean {
-    const { logIn, isAuthenticated } = connection.peer;
+    const { logIn, saslSession, isAuthenticated } = connection.peer;
     if (logIn?.takesFrames === true) {
       if (connection.newestBefore(exchange) !== undefined) return false;
       logIn.takeFrame(exchange);
@@ -61,7 +61,8 @@ export class Dispatcher {
       exchange.abort(`${apiRow(apiKey)?.name ?? `api key ${apiKey}`} came before the client had authenticated`);
       return true;
     }
-    if (logIn?.isOver(exchange.receivedAtMs) === true && !requestsOfLogIn.has(apiKey)) {
+    const hasExpired = saslSession !== undefined && exchange.receivedAtMs >= saslSession.endsAtMs;
+    if ((hasExpired || logIn?.isRunning === false) && !requestsOfLogIn.has(apiKey)) {
       exchange.abort('the SASL session is over, and the client did not renew it');
       return true;
     }
@@ -72,7 +73,7 @@ export class Dispatcher {
     }
     const before = connection.newestBefore(exchange);
     if (before !== undefined && before.overlapsKey !== apiKey) {
-      connection.peer.hurry?.();
+      if (before.isOfReplica) connection.peer.hurry?.();
       return false;
     }
     const { api } = row;

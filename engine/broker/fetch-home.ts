@@ -5,8 +5,6 @@ import { limits } from '../base/limits.ts';
  * move there: otherwise each of its requests wakes two threads, and waits for both.
  */
 export class FetchHome {
-  /** The session of its last fetch, which moves with the connection. */
-  sessionId = 0;
   private readonly self: number;
   private readonly bytes: Float64Array;
   private total = 0;

@@ -42,6 +42,8 @@ export class FetchSession {
   /** The memory that the session takes. */
   bytes = 0;
   nextEpoch = 1;
+  /** The connection that used it last, with which it moves to another shard. */
+  peerId = -1;
   createdMs: number;
   lastUsedMs: number;
 
@@ -144,10 +146,17 @@ export class FetchSessionCache {
     return { id, usesTopicIds, privileged, nextEpoch, partitions: [...partitions.values()] };
   }
 
+  /** The same for all sessions of a connection. */
+  takeOf(peerId: number): MovedSession[] {
+    const own = [...this.sessions.values()].filter((session) => session.peerId === peerId);
+    return own.map(({ id }) => this.take(id)!);
+  }
+
   /** Continues a session of another shard. If there is no room, the client begins a new one. */
-  adopt({ id, usesTopicIds, privileged, nextEpoch, partitions }: MovedSession, nowMs: number): void {
+  adopt({ id, usesTopicIds, privileged, nextEpoch, partitions }: MovedSession, nowMs: number, peerId = -1): void {
     const session = new FetchSession(id, usesTopicIds, privileged, nowMs);
     session.nextEpoch = nextEpoch;
+    session.peerId = peerId;
     for (const partition of partitions) session.add(partition);
     if (this.makeRoom(session, nowMs)) this.sessions.set(id, session);
   }

@@ -20,17 +20,27 @@ export type LogInAnswer =
   | { readonly kind: 'answer'; readonly bytes: Uint8Array; readonly sessionMs: number }
   | { readonly kind: 'refused'; readonly message: string };
 
+/** An authenticated session. Its times are on the thread's clock. */
+export interface AuthenticatedSession {
+  readonly mechanism: string;
+  /** Infinity: it lasts as long as the connection. */
+  readonly endsAtMs: number;
+  /**
+   * From when the client may authenticate again on this connection (KIP-368); Infinity: never. A second must lie between
+   * two renewals, but not between the log-in and the first one: the token may be about to expire.
+   */
+  readonly renewableAtMs: number;
+}
+
 /**
  * A SASL log-in on one connection. It begins with SaslHandshake. After that the mechanism gets the client's messages,
  * in SaslAuthenticate requests, or, after version 0 of the handshake, as bare frames.
  */
 export class LogIn {
   /** Whether every frame of the connection is a message of the mechanism. */
-  takesFrames: boolean;
-  /** When the session ends, on the thread's clock. Infinity: it lasts as long as the connection. */
-  endsAtMs = Number.POSITIVE_INFINITY;
-  readonly begunAtMs: number;
-  private state: 'running' | 'done' | 'failed' = 'running';
+  readonly takesFrames: boolean;
+  private readonly begunAtMs: number;
+  private state: 'running' | 'failed' = 'running';
   private readonly services: LogInServices;
   private readonly peer: Peer;
   private readonly mechanism: string;
@@ -50,28 +60,12 @@ export class LogIn {
     this.server = server;
     this.takesFrames = takesFrames;
     this.listener = services.sasl.of(peer.identity.listenerName);
-    const before = peer.isAuthenticated ? peer.logIn : undefined;
-    this.renewed = before?.mechanism;
+    this.renewed = peer.saslSession?.mechanism;
     this.begunAtMs = services.clock.monotonicMs();
-    if (before !== undefined) this.endsAtMs = before.endsAtMs;
   }
 
   get isRunning(): boolean {
     return this.state === 'running';
-  }
-
-  /** Whether the session is over, because its time has ended or its renewal failed. */
-  isOver(nowMs: number): boolean {
-    return this.state === 'failed' || nowMs >= this.endsAtMs;
-  }
-
-  /**
-   * Whether the client may log in again on this connection (KIP-368). A second must lie between two renewals, but not
-   * between the log-in and the first one: the token may be about to expire.
-   */
-  mayRenew(nowMs: number): boolean {
-    const isEarly = this.renewed !== undefined && nowMs - this.begunAtMs < 1000;
-    return this.state === 'done' && this.endsAtMs < Number.POSITIVE_INFINITY && !isEarly;
   }
 
   /** Another request came before the log-in was complete. */
@@ -138,14 +132,14 @@ export class LogIn {
     const mostMs = this.listener.maxSessionMs(mechanism);
     const leftMs = expiresAtMs === undefined ? Number.POSITIVE_INFINITY : expiresAtMs - services.clock.wallMs();
     const sessionMs = Math.max(0, Math.min(leftMs, mostMs > 0 ? mostMs : Number.POSITIVE_INFINITY));
-    this.endsAtMs = services.clock.monotonicMs() + sessionMs;
-    this.state = 'done';
-    this.takesFrames = false;
+    const endsAtMs = services.clock.monotonicMs() + sessionMs;
+    const earliestMs = this.begunAtMs + (renewed === undefined ? 0 : 1000);
+    const renewableAtMs = endsAtMs === Number.POSITIVE_INFINITY ? endsAtMs : earliestMs;
+    peer.saslSession = { mechanism, endsAtMs, renewableAtMs };
+    peer.logIn = undefined;
     peer.identity = { ...peer.identity, principal };
     peer.isAuthenticated = true;
     services.count('logIns');
-    // Only this thread knows when the session ends, so the connection must stay here.
-    if (sessionMs < Number.POSITIVE_INFINITY) peer.home = undefined;
     const event = renewed === undefined ? 'a client has logged in' : 'a client has renewed its session';
     services.logger.debug({ client: peer.identity.host, principal: principalText(principal), mechanism }, event);
     answered({ kind: 'answer', bytes, sessionMs: sessionMs === Number.POSITIVE_INFINITY ? 0 : Math.floor(sessionMs) });

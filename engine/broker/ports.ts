@@ -182,6 +182,6 @@ export interface FetchPort {
 
 export interface StartedFetch {
   readonly cancel: () => void;
-  /** Only for a follower's fetch: ends the wait soon, as if its time were up. */
+  /** Ends the wait soon, as if its time were up. */
   readonly hurry?: (() => void) | undefined;
 }

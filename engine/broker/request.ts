@@ -7,8 +7,9 @@ import { type Access, freeAccess } from '../security/access.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
+import type { TelemetryInstance } from './client-telemetry.ts';
 import type { FetchHome } from './fetch-home.ts';
-import type { LogIn } from './log-in.ts';
+import type { AuthenticatedSession, LogIn } from './log-in.ts';
 import type { Asking } from './lost-clients.ts';
 
 /** A request frame and the way to answer it: the part of engine/net's Exchange that the broker uses. */
@@ -36,8 +37,13 @@ export interface ExchangePort {
   releaseRequest(): void;
 }
 
-/** The client or broker at the other end of a connection, as far as it is known. */
+/**
+ * The client or broker at the other end of a connection, as far as it is known. State that outlasts a request must also
+ * be in `MovedPeer`, because connections move between shards.
+ */
 export interface Peer {
+  /** Unique on its thread. A connection that moves gets a new one. */
+  readonly id: number;
   /** Set when the connection is accepted; SASL replaces it. */
   identity: Identity;
   /**
@@ -45,12 +51,15 @@ export interface Peer {
    * which are small.
    */
   isAuthenticated: boolean;
-  /** The client's last log-in with SASL on this connection; absent after the connection has moved. */
+  /** A SASL exchange that is under way or has failed. */
   logIn?: LogIn | undefined;
+  /** The result of the last SASL exchange that succeeded. */
+  saslSession?: AuthenticatedSession | undefined;
   /** Decides what the client may do; absent if it may do everything. */
   readonly authorizer?: Authorizer | undefined;
   clientSoftwareName: string;
   clientSoftwareVersion: string;
+  telemetry?: TelemetryInstance | undefined;
   /** Tracks where the records that it fetches lie; absent if connections stay on their shard. */
   home?: FetchHome | undefined;
   /** The client has asked for more than the way to its topics: see LostClients. */
@@ -58,7 +67,7 @@ export interface Peer {
   asking?: Asking | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
-  /** Ends the wait of a follower's request soon; called when another request has come behind it. */
+  /** Ends the wait of a fetch soon: its connection is to move, or a follower has sent another request behind it. */
   hurry?: (() => void) | undefined;
   /** Ends the share sessions that the connection has opened; called when it is gone. */
   endSessions?: () => void;

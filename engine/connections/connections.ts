@@ -4,12 +4,11 @@ import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { Transport, TransportEvents } from '../base/transport.ts';
-import type { DispatchedConnection, Dispatcher } from '../broker/dispatch.ts';
+import type { Dispatcher } from '../broker/dispatch.ts';
 import { FetchHome } from '../broker/fetch-home.ts';
-import type { Peer } from '../broker/request.ts';
 import { fetchConsumerKey, fetchFollowerKey } from '../metrics/cell-layout.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import { Connection, type RequestHandler } from '../net/connection.ts';
+import type { Connection, RequestHandler } from '../net/connection.ts';
 import type { ConnectionCounts, ConnectionRefusal } from '../net/connection-counts.ts';
 import type { Exchange } from '../net/exchange.ts';
 import type { IngressMemory } from '../net/ingress-memory.ts';
@@ -18,11 +17,12 @@ import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import { anonymous } from '../security/principal.ts';
 import { usesSasl } from '../security/protocols.ts';
-import { userPrincipal } from '../security/sasl/exchange.ts';
 import { activity, type Pulse } from '../threads/pulse.ts';
+import { ConnectionMover } from './connection-mover.ts';
 import type { ListenerTerms } from './listener-terms.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
+import { ServedConnection } from './served-connection.ts';
 import { UnreadAnswers } from './unread-answers.ts';
 import { WaitingConnections } from './waiting-connections.ts';
 
@@ -63,30 +63,6 @@ export interface ConnectionsOptions {
 /** What happens to a new connection, and how it is counted. */
 export type ConnectionAdmission = 'served' | 'waits' | 'refused';
 
-/** A connection as the dispatcher sees it. */
-class ServedConnection extends Connection implements DispatchedConnection {
-  peer!: Peer;
-  /** Nothing is read from the connection before this time (`max.connection.creation.rate`). */
-  turnAtMs = 0;
-  /** Quotas hold the client back until this time. */
-  mutedUntilMs = 0;
-
-  terms!: ListenerTerms;
-
-  protected override get isLoggingIn(): boolean {
-    return !this.peer.isAuthenticated;
-  }
-
-  /** Takes the client's name from its certificate, unless the client has to log in. */
-  secured(subject: string | null): void {
-    const { principalRules, protocol } = this.terms;
-    if (subject === null || usesSasl(protocol)) return;
-    const mapped = principalRules.nameOf(subject);
-    if ('refusal' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.refusal}`);
-    else this.peer.identity = { ...this.peer.identity, principal: userPrincipal(mapped.name) };
-  }
-}
-
 /** The client connections of one shard. */
 export class Connections implements RequestHandler {
   private readonly options: ConnectionsOptions;
@@ -104,11 +80,14 @@ export class Connections implements RequestHandler {
   private isFlushing = false;
   private readonly holders = new MemoryHolders((connection) => connection.heldForPeer);
   private readonly unread: UnreadAnswers;
+  private readonly mover: ConnectionMover | undefined;
+  private nextId = 0;
 
   constructor(options: ConnectionsOptions) {
     this.options = options;
-    const { counts, clock, random } = options;
-    this.waiting = new WaitingConnections({ counts, clock, random, letIn: (connection) => this.serve(connection) });
+    const { counts, clock, random, moves, logger } = options;
+    this.mover = moves && new ConnectionMover({ moves, counts, clock, logger, left: (gone) => this.forget(gone) });
+    this.waiting = new WaitingConnections({ counts, clock, random, letIn: (connection) => this.letIn(connection) });
     this.unread = new UnreadAnswers(options.requestTurn);
     this.mostUnderWay = options.requestsAtOnce * limits.requestWeight;
     this.nowTickMs = clock.monotonicMs();
@@ -173,23 +152,35 @@ export class Connections implements RequestHandler {
     const connection = new ServedConnection(memory, this, terms);
     connection.transport = transport;
     connection.terms = terms;
-    connection.turnAtMs = clock.monotonicMs() + waitMs;
+    connection.lastActiveMs = clock.monotonicMs();
+    connection.turnAtMs = connection.lastActiveMs + waitMs;
     connection.peer = {
-      identity: moved?.identity ?? newcomer(transport, terms),
-      // A connection moves only after its client has logged in.
-      isAuthenticated: moved !== undefined || !usesSasl(terms.protocol),
+      id: this.nextId++,
+      identity: newcomer(transport, terms),
+      isAuthenticated: !usesSasl(terms.protocol),
+      logIn: undefined,
+      saslSession: undefined,
       authorizer: this.options.authorizer,
-      clientSoftwareName: moved?.clientSoftwareName ?? 'unknown',
-      clientSoftwareVersion: moved?.clientSoftwareVersion ?? 'unknown',
-      home: moves && new FetchHome(moves.self, moves.shards, moved ? clock.monotonicMs() + limits.homeForMs : 0),
-      hasArrived: moved !== undefined,
+      clientSoftwareName: 'unknown',
+      clientSoftwareVersion: 'unknown',
+      telemetry: undefined,
+      home: moves && new FetchHome(moves.self, moves.shards, 0),
+      hasArrived: false,
       asking: undefined,
       onClose: undefined,
       hurry: undefined,
     };
+    const mutedMs = moved === undefined ? 0 : this.mover!.adopt(connection, moved);
     if (entry === 'waits') this.waiting.add(connection);
     else this.serve(connection);
+    if (mutedMs > 0) this.throttled(connection, mutedMs);
     return connection;
+  }
+
+  /** The time for which a connection waited for room does not count as idle. */
+  private letIn(connection: ServedConnection): void {
+    connection.lastActiveMs = this.options.clock.monotonicMs();
+    this.serve(connection);
   }
 
   /** Serves a connection for which there is room. */
@@ -197,9 +188,8 @@ export class Connections implements RequestHandler {
     const { metrics, clock } = this.options;
     this.open.add(connection);
     metrics.connectionOpened(connection.settings.listenerName);
-    const nowMs = clock.monotonicMs();
-    connection.lastActiveMs = nowMs;
-    const waitMs = connection.turnAtMs - nowMs;
+    connection.isServed = true;
+    const waitMs = connection.turnAtMs - clock.monotonicMs();
     if (waitMs > 0) {
       // The connection is counted and open. The kernel keeps what its client sends until then.
       connection.hold();
@@ -280,13 +270,11 @@ export class Connections implements RequestHandler {
 
   closed(connection: Connection, reason: string, isRefused: boolean): void {
     const served = connection as ServedConnection;
-    if (this.waiting.delete(served) || !this.open.delete(served)) return;
-    this.held.delete(connection);
-    this.holders.forget(connection);
-    this.unread.forget(connection);
-    const { counts, metrics, logger } = this.options;
+    this.mover?.forget(served);
+    if (this.waiting.delete(served) || !this.open.has(served)) return;
+    this.forget(served);
+    const { counts, logger } = this.options;
     counts.leave(served.transport.remoteAddress);
-    metrics.connectionClosed(served.settings.listenerName);
     const { remoteAddress: client } = served.transport;
     const { listenerName: listener } = served.settings;
     logger[isRefused ? 'warn' : 'debug']({ client, listener, reason }, 'a connection was closed');
@@ -297,28 +285,25 @@ export class Connections implements RequestHandler {
     this.options.requestTurn();
   }
 
-  /**
-   * Moves a connection to the shard that owns most of what it fetches, unless that shard has more connections already.
-   */
-  quiet(connection: Connection): void {
-    const { moves, counts, clock, metrics, logger } = this.options;
-    const { peer, transport } = connection as ServedConnection;
-    const to = moves === undefined || peer.home === undefined ? -1 : peer.home.elsewhere(clock.monotonicMs());
-    if (moves === undefined || peer.home === undefined || to === -1 || !counts.mayGoTo(to)) return;
-    const { remoteAddress: address } = transport;
-    const offer = connection.takeOut();
-    if (offer === null) {
-      peer.home = undefined;
-      return;
-    }
-    this.open.delete(connection as ServedConnection);
+  /** The connection is closed, or has moved. */
+  private forget(connection: ServedConnection): void {
+    this.open.delete(connection);
     this.held.delete(connection);
-    const { identity, clientSoftwareName, clientSoftwareVersion, home } = peer;
-    metrics.connectionClosed(identity.listenerName);
-    logger.debug({ client: address, shard: to }, 'a connection moves to the shard that owns what it fetches');
-    const session = moves.takeSession(home.sessionId);
-    const moved = { identity, clientSoftwareName, clientSoftwareVersion, session };
-    moves.give({ offer, address, listener: identity.listenerName, to, moved });
+    this.holders.forget(connection);
+    this.unread.forget(connection);
+    this.mover?.forget(connection);
+    this.options.metrics.connectionClosed(connection.settings.listenerName);
+  }
+
+  /** Moves the connections with these ids (`Peer.id`) to another shard, each as soon as it can. */
+  move(to: number, ids: readonly number[] | 'all'): void {
+    const wanted = ids === 'all' ? undefined : new Set(ids);
+    const named = [...this.open, ...this.waiting].filter(({ peer }) => wanted?.has(peer.id) ?? true);
+    this.mover?.command(to, named);
+  }
+
+  quiet(connection: Connection): void {
+    this.mover?.quiet(connection as ServedConnection);
   }
 
   sending({ apiKey: key, receivedAtMs, startedAtMs, isOfReplica }: Exchange): void {

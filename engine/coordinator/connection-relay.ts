@@ -1,5 +1,8 @@
 import { closeSync } from 'node:fs';
+import type { MovedConnection } from '../connections/moved-connection.ts';
+import { tlsOffers } from '../io/net/native-tls.ts';
 import { ConnectionCounts } from '../net/connection-counts.ts';
+import { usesTls } from '../security/protocols.ts';
 import type { ShardCommand, ShardReport } from '../shard/shard-task.ts';
 
 type HandedOver = Extract<ShardReport, { kind: 'handOver' }>;
@@ -9,24 +12,29 @@ export interface RelayOptions {
   readonly connectionCounts: SharedArrayBuffer;
   /** Takes the descriptor that a shard offered. Null: the shard has ended, and the connection with it. */
   accept(offer: number): number | null;
+  /** Replaces the native functions in tests. */
+  readonly tls?: typeof tlsOffers;
   isAlive(shard: number): boolean;
   send(shard: number, command: ShardCommand): void;
 }
 
 /**
- * Moves connections beyond a shard's share to the shard that has the fewest, and connections that fetch from one shard
- * to that shard. They count as the new shard's from then on, so that many connections that come at once are spread too.
+ * Moves connections beyond a shard's share to the shard that has the fewest, and others to the shard that their old one
+ * names. They count as the new shard's from then on, so that many connections that come at once are spread too.
  *
- * The relay owns a descriptor until the new shard has duplicated it. Each thread closes only its own descriptors: the
- * number of one that another thread closed may stand for anything by then.
+ * The relay owns a descriptor until the new shard has duplicated it, and the TLS state of its connection until that
+ * shard has taken it. Each thread closes only its own descriptors: the number of one that another thread closed may
+ * stand for anything by then.
  */
 export class ConnectionRelay {
   private readonly options: RelayOptions;
   /** Descriptors on their way, and the shard that each goes to. */
-  private readonly underWay = new Map<number, number>();
+  private readonly underWay = new Map<number, { readonly to: number; readonly tlsOffer: number | undefined }>();
+  private readonly tls: typeof tlsOffers;
 
   constructor(options: RelayOptions) {
     this.options = options;
+    this.tls = options.tls ?? tlsOffers;
   }
 
   take(from: number, handedOver: HandedOver): void {
@@ -34,15 +42,17 @@ export class ConnectionRelay {
     const { offer, address, listener, moved } = handedOver;
     const fd = this.options.accept(offer);
     if (fd === null) return;
-    // The counts of the dead shard are already taken back.
-    if (!this.options.isAlive(from)) {
+    const tlsOffer = moved !== undefined && usesTls(moved.peer.identity.protocol) ? offer : undefined;
+    // The counts of a shard that has ended are taken back, and its TLS state is freed.
+    if (!this.options.isAlive(from) || (tlsOffer !== undefined && !this.tls.hold(tlsOffer))) {
       closeSync(fd);
       return;
     }
-    const to = handedOver.to === undefined ? this.leastBusy(from) : this.wanted(from, handedOver.to);
+    const to = handedOver.to === undefined ? this.leastBusy(from) : this.wanted(from, handedOver.to, moved);
     if (to !== from) ConnectionCounts.move(connectionCounts, from, to, address);
-    this.underWay.set(fd, to);
-    this.options.send(to, { kind: 'adopt', fd, address, listener, ...(moved === undefined ? {} : { moved }) });
+    this.underWay.set(fd, { to, tlsOffer });
+    const state = { ...(moved && { moved }), ...(tlsOffer !== undefined && { tlsOffer }) };
+    this.options.send(to, { kind: 'adopt', fd, address, listener, ...state });
   }
 
   /** Returns the shard that gets the connection; undefined: the one that had it is dead, and its counts are gone. */
@@ -63,20 +73,24 @@ export class ConnectionRelay {
     return least;
   }
 
-  /** The shard that a connection should move to; its old shard if the other one has filled up meanwhile. */
-  private wanted(from: number, to: number): number {
+  /** The shard that a connection should move to; its old shard if the other one has died or filled up meanwhile. */
+  private wanted(from: number, to: number, moved: MovedConnection | undefined): number {
+    if (!this.options.isAlive(to)) return from;
+    if (moved?.isCommanded === true) return to;
     const { connectionCounts } = this.options;
     const isRoom = ConnectionCounts.of(connectionCounts, to) <= ConnectionCounts.of(connectionCounts, from);
-    return isRoom && this.options.isAlive(to) ? to : from;
+    return isRoom ? to : from;
   }
 
   /** The shard has duplicated the descriptor, or does not want the connection. */
   adopted(fd: number): void {
+    const tlsOffer = this.underWay.get(fd)?.tlsOffer;
+    if (tlsOffer !== undefined) this.tls.discard(tlsOffer);
     if (this.underWay.delete(fd)) closeSync(fd);
   }
 
   /** Connections on their way to a shard that died are lost, like those that it had. */
   died(shard: number): void {
-    for (const [fd, to] of this.underWay) if (to === shard) this.adopted(fd);
+    for (const [fd, { to }] of this.underWay) if (to === shard) this.adopted(fd);
   }
 }

@@ -1,5 +1,6 @@
 import { Fifo } from '../base/fifo.ts';
 import { limits } from '../base/limits.ts';
+import { connectionMoveLimits } from '../base/move-limits.ts';
 import type { Sendable, Transport, TransportEvents } from '../base/transport.ts';
 import { Exchange } from './exchange.ts';
 import { IngressBuffer } from './ingress-buffer.ts';
@@ -23,7 +24,7 @@ export interface RequestHandler {
   unreadGrew(byBytes: number): void;
   /** `isRefused`: this side closed the connection because of what its peer did. */
   closed(connection: Connection, reason: string, isRefused: boolean): void;
-  /** Nothing is under way on the connection, unsent or half read: it may be moved to another shard. */
+  /** No request of the connection is under way and no response is unsent, so it may be moved to another shard. */
   quiet?(connection: Connection): void;
   /** The client has exceeded its quotas, and must wait for this time. */
   throttled?(connection: Connection, forMs: number): void;
@@ -56,6 +57,7 @@ export class Connection implements TransportEvents {
   private waitsForMemory = false;
   private isHeld = false;
   private isMuted = false;
+  private isDraining = false;
   /** Since when the oldest complete frame has waited to start; -1 if none does. */
   private waitingSinceMs = -1;
   /** The unsent bytes when `isSending` was last called. */
@@ -139,6 +141,28 @@ export class Connection implements TransportEvents {
     this.proceed();
   }
 
+  /** Whether the connection could continue on another thread once its requests under way have ended. */
+  get mayMove(): boolean {
+    return !this.isPeerDone && this.buffer.available <= connectionMoveLimits.carriedBytes;
+  }
+
+  /** Until `stopDraining`, nothing is read and no request starts whenever the connection may move. */
+  drain(): void {
+    this.isDraining = true;
+    this.proceed();
+    this.tellIfQuiet();
+  }
+
+  stopDraining(): void {
+    if (!this.isDraining) return;
+    this.isDraining = false;
+    this.proceed();
+  }
+
+  private get isPausedForMove(): boolean {
+    return this.isDraining && this.mayMove;
+  }
+
   /** Called by an exchange whose client must wait. */
   throttled(forMs: number): void {
     if (!this.isClosed) this.handler.throttled?.(this, forMs);
@@ -161,6 +185,9 @@ export class Connection implements TransportEvents {
     const hasRoom = this.buffer.planLanding(length, this.frameWaits());
     this.setReading(hasRoom && !this.isHeld && this.transport.unsentBytes() <= limits.unsentBytesPerConnection);
     if (!hasRoom && !this.frameWaits()) this.resumeWhenFreed();
+    if (!this.isPausedForMove) return;
+    this.setReading(false);
+    this.tellIfQuiet();
   }
 
   /** Starts as many of the received frames as possible. */
@@ -168,7 +195,8 @@ export class Connection implements TransportEvents {
     if (this.isClosed) return;
     this.cutFrames();
     this.buffer.rest();
-    this.resumeReading();
+    if (this.isPausedForMove) this.setReading(false);
+    else this.resumeReading();
     if (this.isPeerDone && !this.frameWaits()) this.destroy('closed by the peer');
   }
 
@@ -235,25 +263,26 @@ export class Connection implements TransportEvents {
   }
 
   private get isQuiet(): boolean {
-    const { isClosed, isPeerDone, inFlightCount, buffer, transport } = this;
-    return (
-      !isClosed &&
-      !this.isMuted &&
-      !isPeerDone &&
-      inFlightCount === 0 &&
-      buffer.available === 0 &&
-      transport.unsentBytes() === 0
-    );
+    return !this.isClosed && this.inFlightCount === 0 && this.transport.unsentBytes() === 0;
   }
 
-  /** Takes the connection out of this thread, as an offer to others; null: it stays. Only when it is quiet. */
-  takeOut(): number | null {
+  /**
+   * Takes the connection out of this thread, as an offer to others, with the received bytes of which no request was
+   * started. Null: it stays. Only when it is quiet.
+   */
+  takeOut(): { readonly offer: number; readonly received: Uint8Array } | null {
     const offer = this.transport.takeOut?.() ?? null;
     if (offer === null) return null;
     this.isClosed = true;
+    const received = this.buffer.copyAvailable();
     this.buffer.release();
     this.countUnread();
-    return offer;
+    return { offer, received };
+  }
+
+  /** Takes the bytes that another thread has received, before anything is read here. `proceed` starts their requests. */
+  takeIn(received: Uint8Array): void {
+    this.buffer.beginWith(received);
   }
 
   destroy(reason: string): void {
@@ -298,7 +327,7 @@ export class Connection implements TransportEvents {
 
   private cutFrame(): boolean {
     const { buffer } = this;
-    if (this.isMuted || buffer.available < 4) return false;
+    if (this.isMuted || buffer.available < 4 || this.isPausedForMove) return false;
     const size = buffer.frameSize();
     const { requestMaxBytes, logInMaxBytes } = this.settings;
     if (size < 0 || size > (this.isLoggingIn ? logInMaxBytes : requestMaxBytes)) {
@@ -341,7 +370,7 @@ export class Connection implements TransportEvents {
 
   private resumeReading(): void {
     if (!this.readingPaused || this.isClosed || this.frameWaits() || this.waitsForMemory || this.isHeld) return;
-    if (this.transport.unsentBytes() > limits.unsentBytesPerConnection) return;
+    if (this.transport.unsentBytes() > limits.unsentBytesPerConnection || this.isPausedForMove) return;
     this.setReading(true);
   }
 

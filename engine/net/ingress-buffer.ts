@@ -157,6 +157,21 @@ export class IngressBuffer {
     return this.moveTo(available + Math.max(available, memory.landingBytes), false);
   }
 
+  /** A copy of the bytes that are not cut into requests yet. */
+  copyAvailable(): Uint8Array {
+    const copy = new Uint8Array(this.available);
+    if (this.block !== undefined) copy.set(this.block.bytes.subarray(this.start, this.end));
+    return copy;
+  }
+
+  /** Fills a new buffer with bytes that were received elsewhere. */
+  beginWith(bytes: Uint8Array): void {
+    this.moveTo(bytes.length, true);
+    this.block!.bytes.set(bytes, this.start);
+    this.memory.countCopied(bytes.length);
+    this.end += bytes.length;
+  }
+
   release(): void {
     this.giveBlock();
     this.landsInBlock = false;

@@ -2,6 +2,7 @@ import { limits } from '../base/limits.ts';
 import { Dispatcher } from '../broker/dispatch.ts';
 import { brokerHandlers } from '../broker/handlers/table.ts';
 import type { BrokerServices } from '../broker/services.ts';
+import { adoptShareSession, takeShareSessions } from '../broker/share/open-session.ts';
 import { Connections } from '../connections/connections.ts';
 import type { ConnectionMoves } from '../connections/moved-connection.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -66,12 +67,21 @@ function connectionCounts({ start, config, services }: ConnectionParts): Connect
 }
 
 function connectionMoves({ start, environment, services }: ConnectionParts): ConnectionMoves | undefined {
-  const { giveConnection: give } = environment;
+  const { giveConnection: give, sharedMs, defer, clock } = environment;
   if (give === undefined || start.shards === 1) return undefined;
   return {
     self: start.memory.mesh.self,
     shards: start.shards,
+    sharedMs,
+    defer,
     give,
-    takeSession: (id) => services.fetchSessions.take(id),
+    takeSessions: (peer) => ({
+      fetch: services.fetchSessions.takeOf(peer.id),
+      share: takeShareSessions(peer, services),
+    }),
+    adoptSessions: (peer, { fetch, share }) => {
+      for (const session of fetch) services.fetchSessions.adopt(session, clock.monotonicMs(), peer.id);
+      for (const session of share) adoptShareSession(session, peer, services);
+    },
   };
 }

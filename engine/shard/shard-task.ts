@@ -65,9 +65,13 @@ export type ShardCommand =
       readonly address: string;
       readonly listener: string;
       readonly moved?: MovedConnection;
+      /** For a connection that is encrypted already: the offer under which its TLS state waits. */
+      readonly tlsOffer?: number;
     }
   /** The same for a connection that messages carry. */
   | { readonly kind: 'receive'; readonly socket: PassedSocket; readonly address: string; readonly listener: string }
+  /** Moves the connections with these ids (`Peer.id`) to the shard `to`, each as soon as it can. */
+  | { readonly kind: 'moveConnections'; readonly to: number; readonly ids: readonly number[] | 'all' }
   | { readonly kind: 'stats'; readonly number: number }
   | { readonly kind: 'renewLink'; readonly link: ShardStart['memory']['mesh']['links'][number] }
   /** The checkpoint files now contain what the shared columns said when the write was asked for. */

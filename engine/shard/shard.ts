@@ -183,7 +183,6 @@ export class Shard {
    * Continues a connection that another shard accepted, or served until now, and that already counts as this shard's.
    */
   adopt(transport: Transport, listenerName: string, moved: MovedConnection | undefined): TransportEvents | null {
-    if (moved?.session !== undefined) this.fetchSessions.adopt(moved.session, this.environment.clock.monotonicMs());
     return this.connections.accept(transport, this.config.listeners.of(listenerName), 'served', moved);
   }
 

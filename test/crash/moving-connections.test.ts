@@ -1,164 +1,187 @@
+/** Connections move between real threads again and again, under load, and their clients notice nothing. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts';
+import { TlsClient } from '#engine/io/net/tls-client.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { duplicateDescriptor } from '#native/descriptors.ts';
-import { createTopic, produce } from '../support/clients/calls.ts';
-import { batchOf, fetchMessage, recordsIn, versions } from '../support/clients/messages.ts';
-import { TestConnection } from '../support/clients/test-connection.ts';
+import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { ClientConnection } from '../../client/connection.ts';
+import { defaultSettings } from '../../client/settings.ts';
+import { createTopic, newProducerId } from '../support/clients/calls.ts';
+import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from '../support/clients/messages.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
+import { freePorts } from '../support/nodes/free-port.ts';
+import { byLength } from '../support/nodes/run-length.ts';
+import { admin, jaas, ownLogIn } from '../support/nodes/sasl-properties.ts';
+import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { patienceMs, until } from '../support/nodes/until.ts';
+import { SeededRandom } from '../support/samples/seeded-random.ts';
 
-const skip =
-  duplicateDescriptor(0) === null ? 'descriptors.c was not compiled: connections stay where they are' : false;
-const batches = 40;
-const valueBytes = 100_000;
-const topic = 'moving';
+const shards = 3;
+const partitions = [0, 1, 2];
+const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
+const rounds = byLength(60, 600);
+/** Long enough for a client that renews at 85 % of it on a busy machine. */
+const sessionMs = 20_000;
+const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
+const certificates = new TrialCertificates();
 
-/** A record that says in every byte which one it is. */
-function value(partition: number, number: number): Buffer {
-  return Buffer.alloc(valueBytes, 1 + partition * batches + number);
+async function startNode(t: TestContext) {
+  const [controllerPort, ...ports] = await freePorts(1 + protocols.length);
+  const listeners = protocols.map((protocol, index) => `${protocol}://127.0.0.1:${ports[index]}`);
+  const users = jaas('PLAIN', { ...admin, user_admin: admin.password, user_alice: 'a' });
+  const properties = {
+    'num.io.threads': `${shards}`,
+    'controller.quorum.voters': `1@127.0.0.1:${controllerPort}`,
+    listeners: `${listeners},CONTROLLER://127.0.0.1:${controllerPort}`,
+    'listener.security.protocol.map': `${protocols.map((each) => `${each}:${each}`)},CONTROLLER:PLAINTEXT`,
+    ...certificates.properties(certificates.keyStore('node', ['127.0.0.1'])),
+    'ssl.client.auth': 'required',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'connections.max.reauth.ms': `${sessionMs}`,
+    'listener.name.sasl_plaintext.plain.sasl.jaas.config': users,
+    'listener.name.sasl_ssl.plain.sasl.jaas.config': users,
+    // A request whose connection has lost its principal is refused.
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:admin;User:CN=client;User:ANONYMOUS',
+  };
+  const node = await EmbeddedNode.start(t, { properties });
+  const open = (protocol: (typeof protocols)[number], maxVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.3') => {
+    const tls = async () => new TlsClient(certificates.material('client', [], { maxVersion }));
+    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: patienceMs, maxAnswerBytes: 2 ** 30 };
+    const address = { host: '127.0.0.1', port: ports[protocols.indexOf(protocol)]! };
+    return ClientConnection.open(address, { ...options, tls: protocol.endsWith('SSL') ? tls : undefined });
+  };
+  return { node, open, port: ports[0]! };
 }
 
-async function started(t: { after(run: () => unknown): void }): Promise<EmbeddedNode> {
-  const node = await EmbeddedNode.start(t);
-  await createTopic(node.port, topic, 2);
-  const producer = await TestConnection.connect(node.port);
-  for (let number = 0; number < batches; number++) {
-    const all = [0, 1].map((partition) => ({ topic, partition, records: batchOf([value(partition, number)]) }));
-    const { responses } = await produce(producer, all);
-    for (const { errorCode } of responses[0]!.partitionResponses) assert.equal(errorCode, 0);
-  }
-  producer.close();
-  await quiet(node);
-  return node;
-}
+/** An idempotent producer with five requests in flight, and a consumer with a fetch session, on one topic. */
+class Load {
+  isStopping = false;
+  produced = 0;
+  private isProducing = true;
+  private readonly topic: string;
 
-function quiet(node: EmbeddedNode): Promise<ReturnType<typeof resourcesInUse>> {
-  return node.quietStats().then(resourcesInUse);
-}
-
-async function connectionsByShard(node: EmbeddedNode): Promise<number[]> {
-  return (await node.quietStats()).map(({ connections }) => connections);
-}
-
-/** A consumer of one partition, from its first record to its last and again, in one incremental session. */
-class Consumer {
-  readonly client: TestConnection;
-  sessionId = 0;
-  private epoch = 0;
-  private offset = 0;
-  private readonly partition: number;
-
-  private constructor(client: TestConnection, partition: number) {
-    this.client = client;
-    this.partition = partition;
+  constructor(topic: string) {
+    this.topic = topic;
   }
 
-  static async connect(node: EmbeddedNode, partition: number): Promise<Consumer> {
-    return new Consumer(await TestConnection.connect(node.port), partition);
+  async produce(connection: ClientConnection, port: number, random: SeededRandom): Promise<void> {
+    const identity = await newProducerId(port);
+    const send = async (sequence: number): Promise<void> => {
+      const value = Buffer.alloc(4 + random.below(random.below(20) === 0 ? 400_000 : 8000), sequence);
+      value.writeInt32BE(sequence);
+      const records = batchOf([value], { ...identity, baseSequence: sequence });
+      const message = produceMessage(partitions.map((partition) => ({ topic: this.topic, partition, records })));
+      const response: ProduceResponse = await connection.call(apiKey.Produce, versions.produce, message);
+      const results = response.responses[0]!.partitionResponses.map((one) => [one.errorCode, Number(one.baseOffset)]);
+      assert.deepEqual(
+        results,
+        partitions.map(() => [0, sequence]),
+      );
+    };
+    const lane = async (): Promise<void> => {
+      while (!this.isStopping) await send(this.produced++);
+    };
+    await Promise.all(Array.from({ length: 5 }, lane));
+    this.isProducing = false;
   }
 
-  async fetch(): Promise<void> {
-    const message = fetchMessage(topic, new Map([[this.partition, this.offset]]));
-    const inSession = { ...message, sessionId: this.sessionId, sessionEpoch: this.epoch };
-    const answer = await this.client.call<FetchResponse>(1, versions.fetch, inSession);
-    assert.equal(answer.errorCode, 0, 'the session is known wherever the connection is');
-    this.sessionId = answer.sessionId;
-    this.epoch += 1;
-    const [found] = answer.responses[0]!.partitions;
-    assert.equal(found!.errorCode, 0);
-    const records = recordsIn(found!.records!);
-    assert.ok(records.length > 0);
-    records.forEach((record, at) => {
-      assert.equal(record.offset, this.offset + at);
-      assert.ok(record.value.equals(value(this.partition, record.offset)));
-    });
-    this.offset = (this.offset + records.length) % batches;
-  }
-
-  async fetchMuch(requests = 30): Promise<void> {
-    for (let request = 0; request < requests; request++) await this.fetch();
-  }
-}
-
-test('a connection goes to the shard that it fetches of, with its session and with what it sends meanwhile', {
-  skip,
-}, async (t) => {
-  const node = await started(t);
-  const before = await quiet(node);
-  const places: number[][] = [];
-  for (const partition of [0, 1, 0, 1, 0, 1]) {
-    const consumer = await Consumer.connect(node, partition);
-    await consumer.fetchMuch();
-    const { sessionId } = consumer;
-    places.push(await connectionsByShard(node));
-    await consumer.fetchMuch();
-    assert.equal(consumer.sessionId, sessionId);
-    assert.deepEqual(await connectionsByShard(node), places.at(-1), 'it is where it should be');
-    consumer.client.close();
-    await sleep(50);
-    assert.deepEqual(await quiet(node), before);
-  }
-  // Whichever shard the kernel dealt them to, each ended on its partition's.
-  const first = places[0]!.indexOf(1);
-  assert.deepEqual(
-    places.map((counts) => counts.indexOf(1)),
-    [first, 1 - first, first, 1 - first, first, 1 - first],
-  );
-});
-
-test('of many that fetch of one shard half stay where they are', { skip }, async (t) => {
-  const node = await started(t);
-  const before = await quiet(node);
-  const consumers = await Promise.all(Array.from({ length: 8 }, () => Consumer.connect(node, 0)));
-  await Promise.all(consumers.map((consumer) => consumer.fetchMuch(60)));
-  const counts = await connectionsByShard(node);
-  assert.equal(counts[0]! + counts[1]!, 8);
-  assert.ok(Math.abs(counts[0]! - counts[1]!) <= 2, `${counts}`);
-  for (const { client } of consumers) client.close();
-  await sleep(50);
-  assert.deepEqual(await quiet(node), before);
-});
-
-test('connections that send all the time, and some that are reset, lose nothing while they move', {
-  skip,
-}, async (t) => {
-  const node = await started(t);
-  const before = await quiet(node);
-  await Promise.all(
-    Array.from({ length: 12 }, async (_, index) => {
-      const consumer = await Consumer.connect(node, index % 2);
-      for (let burst = 0; burst < 12; burst++) {
-        // Another request is on its way while the fetch is answered, or comes right behind it.
-        const versionsAsked = consumer.client.call(18, 0, {});
-        await consumer.fetch();
-        const [answer] = await Promise.all([consumer.client.call<{ errorCode: number }>(18, 0, {}), versionsAsked]);
-        assert.equal(answer.errorCode, 0);
-        await consumer.fetchMuch(3);
-        if (index >= 8 && burst === 4 + (index % 4)) {
-          const cut = consumer.fetch();
-          consumer.client.socket.resetAndDestroy();
-          await assert.rejects(cut);
-          return;
+  async consume(connection: ClientConnection): Promise<void> {
+    const offsets = new Map(partitions.map((partition) => [partition, 0]));
+    const isBehind = (): boolean => [...offsets.values()].some((offset) => offset < this.produced);
+    for (let sessionId = 0, sessionEpoch = 0; this.isProducing || isBehind(); sessionEpoch++) {
+      const message = { ...fetchMessage(this.topic, offsets, { maxWaitMs: 200 }), sessionId, sessionEpoch };
+      const response: FetchResponse = await connection.call(apiKey.Fetch, versions.fetch, message);
+      assert.equal(response.errorCode, 0);
+      sessionId = response.sessionId;
+      assert.notEqual(sessionId, 0);
+      for (const { partitionIndex, errorCode, records } of response.responses.flatMap((one) => one.partitions)) {
+        assert.equal(errorCode, 0);
+        for (const { offset, value } of recordsIn(records ?? new Uint8Array(0))) {
+          const expected = offsets.get(partitionIndex)!;
+          assert.deepEqual([offset, value.readInt32BE(0)], [expected, expected]);
+          offsets.set(partitionIndex, expected + 1);
         }
       }
-      consumer.client.close();
-    }),
-  );
-  await sleep(50);
-  assert.deepEqual(await quiet(node), before);
-  assert.equal(node.deaths(), 0);
-});
+    }
+    assert.deepEqual(
+      [...offsets.values()],
+      partitions.map(() => this.produced),
+    );
+  }
+}
 
-test('a shard that dies takes its connections along, also those that came from another', { skip }, async (t) => {
-  const node = await started(t);
-  const consumers = await Promise.all([Consumer.connect(node, 0), Consumer.connect(node, 1)]);
-  await Promise.all(consumers.map((consumer) => consumer.fetchMuch()));
-  assert.deepEqual(await connectionsByShard(node), [1, 1]);
-  node.inflict({ shard: 0, kind: 'throw' });
-  await Promise.race(consumers.map(({ client }) => client.closed));
-  const left = consumers.filter(({ client }) => !client.isClosed);
-  assert.equal(left.length, 1);
-  await left[0]!.fetch();
-  left[0]!.client.close();
+/** Commands all connections to one shard, and waits until `count` are there and none is elsewhere. */
+async function gather(node: EmbeddedNode, to: number, count: number): Promise<void> {
+  const deadline = performance.now() + patienceMs;
+  for (;;) {
+    const counts = (await node.stats()).map(({ connections }) => connections);
+    if (counts.every((each, shard) => each === (shard === to ? count : 0))) return;
+    assert.ok(performance.now() < deadline, `the shards have ${counts} connections, and ${to} should have ${count}`);
+    for (const shard of counts.keys()) node.command(shard, { kind: 'moveConnections', to, ids: 'all' });
+    await sleep(2);
+  }
+}
+
+test('connections move between threads', { skip }, async (t) => {
+  const { node, open, port } = await startNode(t);
+
+  for (const [seed, protocol] of protocols.entries()) {
+    await t.test(`under a pipelining producer and a consumer, over ${protocol}`, async () => {
+      const random = new SeededRandom(seed + 1);
+      await createTopic(port, protocol, partitions.length);
+      await using producer = await open(protocol);
+      await using consumer = await open(protocol, 'TLSv1.2');
+      // Before they have authenticated, this command has to wait.
+      for (let shard = 0; shard < shards; shard++) node.command(shard, { kind: 'moveConnections', to: 0, ids: 'all' });
+      if (protocol.startsWith('SASL')) for (const each of [producer, consumer]) await each.logIn(ownLogIn('PLAIN'));
+      const load = new Load(protocol);
+      const move = async (): Promise<void> => {
+        await until(() => load.produced > 0, 'the producer has begun');
+        for (let round = 0, to = 0; round < rounds && !load.isStopping; round++) {
+          to = (to + 1 + random.below(shards - 1)) % shards;
+          await gather(node, to, 2);
+          await sleep(random.below(4));
+        }
+      };
+      const stop = (): void => {
+        load.isStopping = true;
+      };
+      const producing = load.produce(producer, port, new SeededRandom(seed + 100));
+      await Promise.all([producing, load.consume(consumer), move()].map((each) => each.finally(stop)));
+      assert.deepEqual([producer.isClosed, consumer.isClosed], [false, false]);
+    });
+  }
+
+  await t.test('a client re-authenticates on the new shard, with the mechanism and principal of the old', async () => {
+    await using client = await open('SASL_SSL');
+    await client.logIn(ownLogIn('PLAIN'));
+    await gather(node, 0, 1);
+    await gather(node, 1, 1);
+    await assert.rejects(client.logIn(ownLogIn('PLAIN', { username: 'alice', password: 'a' })), /change principals/);
+    await using other = await open('SASL_SSL');
+    await client.close();
+    await other.logIn(ownLogIn('PLAIN'));
+    await gather(node, 0, 1);
+    await gather(node, 2, 1);
+    await other.logIn(ownLogIn('PLAIN'));
+    await gather(node, 1, 1);
+  });
+
+  await t.test('moves leave nothing behind', async () => {
+    await gather(node, 0, 0);
+    const before = resourcesInUse(await node.quietStats());
+    const clients = await Promise.all(Array.from({ length: 20 }, () => open('SSL')));
+    await Promise.all(clients.map((client) => client.call(apiKey.ApiVersions, 0, {})));
+    for (const to of [0, 1, 2]) await gather(node, to, clients.length);
+    await Promise.all(clients.map((client) => client.call(apiKey.ApiVersions, 0, {})));
+    await Promise.all(clients.map((client) => client.close()));
+    await gather(node, 0, 0);
+    assert.deepEqual(resourcesInUse(await node.quietStats()), before);
+    assert.deepEqual([node.deaths(), node.fatal], [0, []]);
+  });
 });

@@ -420,7 +420,7 @@ function count({ metrics }: BrokerServices, target: FetchTarget, { replicaId }: 
 function noteHome(request: Request, { session }: FetchContext, targets: readonly (FetchTarget | undefined)[]): void {
   const { home } = request.peer;
   if (home === undefined) return;
-  home.sessionId = session?.id ?? 0;
+  if (session !== undefined) session.peerId = request.peer.id;
   for (const target of targets) if (target?.records !== undefined) home.note(target.shard, target.records.lengthBytes);
 }
 

@@ -15,8 +15,9 @@ export function handleSaslHandshake(
   services: LogInServices,
   respond: Respond<SaslHandshakeResponse>,
 ): void {
-  const { logIn } = peer;
-  if (peer.isAuthenticated && logIn?.mayRenew(services.clock.monotonicMs()) !== true) {
+  const { logIn, saslSession } = peer;
+  const isRenewable = saslSession !== undefined && services.clock.monotonicMs() >= saslSession.renewableAtMs;
+  if (peer.isAuthenticated && (logIn !== undefined || !isRenewable)) {
     respond({ errorCode: errorCode.ILLEGAL_SASL_STATE, mechanisms: [] });
     return;
   }

@@ -1,7 +1,7 @@
 import type { Peer } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { endSession, giveBack } from './share-owners.ts';
-import type { MemberSession } from './share-sessions.ts';
+import type { MemberSession, SessionPartition } from './share-sessions.ts';
 
 const sessionsOfPeers = new WeakMap<Peer, Set<MemberSession>>();
 
@@ -34,13 +34,41 @@ export function openSession(
   counted(0);
 }
 
+/** A share session that moves to another shard. Its acquired records stay with the owners of their partitions. */
+export interface MovedShareSession extends Pick<MemberSession, 'groupId' | 'memberId' | 'nextEpoch'> {
+  readonly partitions: readonly SessionPartition[];
+}
+
+/** Answers the ShareFetch that waits on this connection, if there is one. */
+export function stopShareFetch(peer: Peer): void {
+  for (const session of sessionsOfPeers.get(peer) ?? []) session.stopFetch?.();
+}
+
+/** Removes the sessions of a connection that has no request under way, and releases no records. */
+export function takeShareSessions(peer: Peer, { shares }: BrokerServices): MovedShareSession[] {
+  return [...(sessionsOfPeers.get(peer) ?? [])].map((session) => {
+    shares.sessions.remove(session);
+    const { groupId, memberId, nextEpoch, partitions } = session;
+    return { groupId, memberId, nextEpoch, partitions: [...partitions.values()] };
+  });
+}
+
+/** Continues a session of another shard. If there is no room for its partitions it ends, and the member opens another. */
+export function adoptShareSession(moved: MovedShareSession, peer: Peer, services: BrokerServices): void {
+  const { sessions } = services.shares;
+  const { groupId, memberId } = moved;
+  // The member has opened a newer one meanwhile.
+  if (sessions.get(groupId, memberId) !== undefined) return;
+  const session = sessions.open(groupId, memberId, sessionsOf(peer, services));
+  session.nextEpoch = moved.nextEpoch;
+  if (!sessions.adoptPartitions(session, moved.partitions)) endSession(services, session);
+}
+
 function sessionsOf(peer: Peer, services: BrokerServices): Set<MemberSession> {
   const known = sessionsOfPeers.get(peer);
   if (known !== undefined) return known;
   const sessions = new Set<MemberSession>();
   sessionsOfPeers.set(peer, sessions);
-  // The connection stays on the shard that has its sessions.
-  peer.home = undefined;
   peer.endSessions = () => {
     for (const session of [...sessions]) {
       services.shares.countEviction();

@@ -104,6 +104,13 @@ export class ShareSessions {
     return true;
   }
 
+  /** Fills a new session with the partitions that it had on another shard. False: there are too many now. */
+  adoptPartitions(session: MemberSession, partitions: readonly SessionPartition[]): boolean {
+    for (const known of partitions) session.partitions.set(partitionKey(known.topicId, known.partition), known);
+    this.partitionCount += partitions.length;
+    return this.partitionCount <= mostPartitions;
+  }
+
   /** `mayHoldLocks`: the partition is led here, so the end of the session must release its records. */
   forget(session: MemberSession, known: SessionPartition, mayHoldLocks: boolean): void {
     known.isForgotten = true;

@@ -6,7 +6,7 @@ import {
   takeDescriptor,
 } from '../../../native-bindings/descriptors.ts';
 
-export { takeDescriptor } from '../../../native-bindings/descriptors.ts';
+export { canDuplicateDescriptors, takeDescriptor } from '../../../native-bindings/descriptors.ts';
 
 /**
  * The kernel distributes connections by a hash among the threads that listen on a port. With two threads, one of them

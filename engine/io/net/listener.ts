@@ -9,6 +9,7 @@ import { BindError } from './bind-error.ts';
 import { descriptorOf, type HandOver, takeIn, takeOut } from './hand-over.ts';
 import { NativeGreeting } from './native-greeting.ts';
 import { type SocketTable, threadSockets } from './native-sockets.ts';
+import { threadTls } from './native-tls.ts';
 import { NativeTransport } from './native-transport.ts';
 import { rewrap } from './rewrap.ts';
 import { SocketTransport } from './socket-transport.ts';
@@ -40,11 +41,12 @@ export interface ListenOptions extends Entrance {
 /**
  * Continues with a connection that another thread accepted; the caller still owns `fd`. False: there are no descriptors
  * left. Node's streams need a descriptor before the stream exists, so if the thread ends between the two, the
- * descriptor stays open.
+ * descriptor stays open. `tlsOffer`: the connection is encrypted already, and its state waits under this number.
  */
-export function adopt(fd: number, remoteAddress: string, entrance: Entrance): boolean {
+export function adopt(fd: number, remoteAddress: string, entrance: Entrance, tlsOffer?: number): boolean {
   const { accept, tls } = entrance;
   const sockets = threadSockets();
+  if (tlsOffer !== undefined) return adoptEncrypted(fd, remoteAddress, accept, tlsOffer);
   if (sockets !== null && (tls === undefined || tls.native !== null)) {
     const transport = new NativeTransport(sockets);
     transport.setAddresses({ remoteAddress, remotePort: 0, localAddress: '', localPort: 0 });
@@ -57,6 +59,19 @@ export function adopt(fd: number, remoteAddress: string, entrance: Entrance): bo
   const socket = takeIn(fd);
   if (socket !== null) begin(socket, entrance, remoteAddress);
   return socket !== null;
+}
+
+/** The connection keeps the certificates of its handshake, whichever the listener has now. */
+function adoptEncrypted(fd: number, remoteAddress: string, accept: Entrance['accept'], tlsOffer: number): boolean {
+  const sockets = threadSockets();
+  const native = threadTls();
+  if (sockets === null || native === null) return false;
+  const transport = new NativeTransport(sockets);
+  transport.setAddresses({ remoteAddress, remotePort: 0, localAddress: '', localPort: 0 });
+  const events = accept(transport);
+  const take = (slot: number): number => native.tls.take(tlsOffer, slot, sockets.native.descriptor(slot));
+  if (events !== null) transport.startEncryptedOn(fd, events, native.way, take);
+  return true;
 }
 
 /** Continues with a connection that came in a message, or that was to leave in one. */

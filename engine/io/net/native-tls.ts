@@ -10,10 +10,10 @@ export interface NativeContext {
   readonly context: unknown;
 }
 
-let loaded: { readonly tls: NativeTls; readonly way: ByteWay } | null | undefined;
+let loaded: Pick<NativeContext, 'tls' | 'way'> | null | undefined;
 
 /** The native TLS of this thread; null if this system has none. */
-function threadTls(): typeof loaded {
+export function threadTls(): Pick<NativeContext, 'tls' | 'way'> | null {
   if (loaded !== undefined) return loaded;
   const sockets = threadSockets();
   const tls = sockets === null ? null : loadNativeTls();
@@ -31,11 +31,20 @@ function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteWay 
       return shutDown(slot);
     },
     hasPending: (slot) => tls.hasPending(slot),
+    offer: (slot, offer) => tls.offer(slot, offer),
     release: (slot) => {
       tls.close(slot);
     },
   };
 }
+
+/** For the thread that relays connections: the TLS state of those that are on their way. */
+export const tlsOffers = {
+  /** The state now outlives the thread that offered it. False: that thread has ended already. */
+  hold: (offer: number): boolean => threadTls()?.tls.hold(offer) === 0,
+  /** Frees the state, unless a thread has taken it. */
+  discard: (offer: number): void => void threadTls()?.tls.discard(offer),
+};
 
 /** Null if this thread has no native TLS, or native TLS does not support these settings. */
 export function nativeContext(material: TlsMaterial): NativeContext | null {
@@ -43,7 +52,7 @@ export function nativeContext(material: TlsMaterial): NativeContext | null {
   const { key, chain, trusted, clientCertificates, minVersion, maxVersion } = material;
   // Only Node has the list of public authorities.
   const isKnown = trusted !== null || clientCertificates === 'none';
-  if (known === null || known === undefined || key === null || chain === null || !isKnown) return null;
+  if (known === null || key === null || chain === null || !isKnown) return null;
   const all = (material.ciphers ?? process.getBuiltinModule('node:tls').DEFAULT_CIPHERS).split(':');
   const suites = all.filter((name) => name.startsWith('TLS_'));
   const ciphers = all.filter((name) => !name.startsWith('TLS_'));

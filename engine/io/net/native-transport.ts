@@ -12,7 +12,7 @@ import {
   type TransportEvents,
 } from '../../base/transport.ts';
 import { Addressed } from './addressed.ts';
-import { descriptorOf } from './hand-over.ts';
+import { closeOffered, descriptorOf } from './hand-over.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 
 type WriteDone = (failed: boolean) => void;
@@ -24,6 +24,8 @@ export interface ByteWay {
   shutDown(slot: number): number;
   /** Returns 1 if received bytes are left that no event will announce. Absent if that cannot happen. */
   hasPending?(slot: number): number;
+  /** Offers its state of the connection to other threads, in place of `release`. Absent if it has none. */
+  offer?(slot: number, offer: number): number;
   /** Called before the socket is closed. */
   release?(slot: number): void;
 }
@@ -131,6 +133,19 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#begin(events);
   }
 
+  /**
+   * The same for a connection that is encrypted already. `take` moves its TLS state to the slot, and returns 0 or the
+   * negative errno.
+   */
+  startEncryptedOn(fd: number, events: TransportEvents, way: ByteWay, take: (slot: number) => number): void {
+    this.#events = events;
+    this.writeFile = undefined;
+    this.#add(fd);
+    const failure = this.#slot < 0 ? this.#slot : take(this.#slot);
+    if (failure < 0) this.#fail('accept', failure);
+    else this.startAfter(this.#slot, way);
+  }
+
   #add(fd: number | null): void {
     assert(this.#slot === -1, 'one socket');
     this.#slot = fd === null ? -ebadf : this.#table.add(fd, this);
@@ -201,10 +216,16 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   takeOut(): number | null {
-    if (this.#isClosed || this.#isEnding || this.#way !== this.#table.native) return null;
+    if (this.#isClosed || this.#isEnding || this.#slot < 0) return null;
     assert(this.#unsentBytes === 0, 'what is unsent would be lost');
     const offer = offerDescriptor(this.#table.native.descriptor(this.#slot));
-    if (offer !== null) this.destroy();
+    if (offer === null) return null;
+    if ((this.#way.offer?.(this.#slot, offer) ?? 0) < 0) {
+      closeOffered(offer);
+      return null;
+    }
+    this.#way = this.#table.native;
+    this.destroy();
     return offer;
   }
 

@@ -80,7 +80,7 @@ export class FetchRouter implements FetchPort {
       routed,
       routed.begin((target) => this.hasRecords(target, call.reader)),
     );
-    const hurry = call.reader.replicaId >= 0 ? () => this.perform(routed, routed.hurry()) : undefined;
+    const hurry = (): void => this.perform(routed, routed.hurry());
     return { cancel: () => this.perform(routed, routed.cancel()), hurry };
   }
 

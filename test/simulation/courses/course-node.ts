@@ -47,6 +47,7 @@ const properties = new Map([
 const features = [{ name: 'transaction.version', level: 2 }];
 const cluster: ClusterView = { clusterId: 'course', brokers: [], features, featuresEpoch: 0 };
 const peer: Peer = {
+  id: 0,
   identity: ownIdentity,
   isAuthenticated: true,
   clientSoftwareName: 'course',

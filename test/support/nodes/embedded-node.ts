@@ -6,6 +6,7 @@ import { Node } from '#engine/coordinator/node.ts';
 import type { NodeOptions } from '#engine/coordinator/node-options.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { ShardStats } from '#engine/shard/shard-stats.ts';
+import type { ShardCommand } from '#engine/shard/shard-task.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { controlCodec } from '#workers/control-codec.ts';
@@ -105,6 +106,11 @@ export class EmbeddedNode {
   async inflict(fault: Fault): Promise<void> {
     await this.stats();
     this.#faults.postMessage(fault);
+  }
+
+  /** Sends a shard a command as the coordinator would. */
+  command(shard: number, command: ShardCommand): void {
+    this.#faults.postMessage({ shard, command });
   }
 
   /** Deaths of shards that the node has dealt with. */

@@ -1,7 +1,7 @@
 /** The resident task of a shard, with the means to make it fail: what the tests' node is given in place of workers/shard.ts. */
-import { BroadcastChannel } from 'node:worker_threads';
+import { BroadcastChannel, type MessagePort } from 'node:worker_threads';
 import { ProduceRouter } from '#engine/shard/produce/produce-router.ts';
-import type { ShardTask } from '#engine/shard/shard-task.ts';
+import type { ShardCommand, ShardTask } from '#engine/shard/shard-task.ts';
 import runShard from '#workers/shard.ts';
 
 /** What is to become of a shard. */
@@ -12,13 +12,21 @@ export interface Fault {
   readonly forMs?: number;
 }
 
+/** A command that the shard is to take as the coordinator's. */
+export interface InjectedCommand {
+  readonly shard: number;
+  readonly command: ShardCommand;
+}
+
 export const faultChannel = 'millrace-faults';
 
 export default function faultyShard(task: ShardTask): Promise<void> {
   const channel = new BroadcastChannel(faultChannel);
   channel.onmessage = (message: unknown) => {
-    const fault = (message as { data: Fault }).data;
-    if (fault.shard === task.start.memory.mesh.self) inflict(fault);
+    const { data } = message as { data: Fault | InjectedCommand };
+    if (data.shard !== task.start.memory.mesh.self) return;
+    if ('command' in data) (task.port as MessagePort).emit('message', data.command);
+    else inflict(data);
   };
   channel.unref();
   return runShard(task);

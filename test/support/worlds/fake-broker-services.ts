@@ -170,6 +170,7 @@ export class FakeBroker {
   constructor(options: FakeBrokerOptions = {}) {
     this.options = options;
     this.peer = {
+      id: 0,
       identity: { ...ownIdentity, listenerName: 'PLAINTEXT' },
       isAuthenticated: true,
       authorizer: options.authorizer,

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
 import { arenaLimitsFor, ringLimitsFor } from '../../../engine/base/limits.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { LeavingConnection } from '../../../engine/connections/moved-connection.ts';
 import { SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties } from '../../../engine/metadata/config/broker-config.ts';
 import { encodeTopicConfig } from '../../../engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '../../../engine/metrics/metrics.ts';
+import { ConnectionCounts } from '../../../engine/net/connection-counts.ts';
 import { Shard } from '../../../engine/shard/shard.ts';
 import type { ShardEnvironment } from '../../../engine/shard/shard-start.ts';
 import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
@@ -46,7 +48,7 @@ export class ShardGroup {
     topics: readonly GroupTopic[],
     disk: Disk = new SimulatedDisk(),
     jobs: ShardEnvironment['jobs'] = new BackgroundPool(this.logger, new Map(), 'warn'),
-    more: Pick<ShardEnvironment, 'connect' | 'stepsPerSlice'> = {},
+    more: Pick<ShardEnvironment, 'connect' | 'stepsPerSlice'> & Partial<Pick<ShardEnvironment, 'sharedMs'>> = {},
   ) {
     const ring = ringLimitsFor(shards);
     const arena = { ...arenaLimitsFor(shards, 8 * 2 ** 30), slabs: 12 };
@@ -78,11 +80,28 @@ export class ShardGroup {
             jobs,
             directories: [{ disk, isClean: true, logs: new Int32Array(new SharedArrayBuffer(4)) }],
             fatal: (error) => this.failures.push(error),
+            giveConnection: (leaving) => this.relay(shared.connectionCounts, shard, structuredClone(leaving)),
             ...more,
           },
         ),
       );
     }
+  }
+
+  /** Does the coordinator's part of a move, a turn later. */
+  private relay(
+    counts: SharedArrayBuffer,
+    from: number,
+    { offer, address, listener, to, moved }: LeavingConnection,
+  ): void {
+    const client = offered.get(offer)!;
+    offered.delete(offer);
+    this.defer(() => {
+      ConnectionCounts.move(counts, from, to, address);
+      client.isPaused = false;
+      client.events = this.shards[to]!.adopt(client, listener, moved)!;
+      client.land();
+    });
   }
 
   /** Runs a function in one of the next turns. */
@@ -131,6 +150,9 @@ function publish(topics: readonly GroupTopic[]): SharedMetadataWriter {
   return writer;
 }
 
+const offered = new Map<number, FakeClient>();
+let offerCount = 0;
+
 /** The client's end of a connection: what it sends lands as the kernel would let it land. */
 export class FakeClient implements Transport {
   readonly remoteAddress = '127.0.0.1';
@@ -141,6 +163,7 @@ export class FakeClient implements Transport {
   isDestroyed = false;
   isPaused = false;
   isNative = false;
+  canMove = false;
   /** Completions of writes are held back while this is set: a peer that does not read. */
   holdsWrites = false;
   private landing!: Uint8Array;
@@ -257,6 +280,13 @@ export class FakeClient implements Transport {
 
   resumeReading(): void {
     this.isPaused = false;
+  }
+
+  takeOut(): number | null {
+    if (!this.canMove) return null;
+    this.isPaused = true;
+    offered.set(offerCount, this);
+    return offerCount++;
   }
 
   end(): void {

@@ -16,6 +16,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 function requestOf(clientId: string, receivedAtMs = 0): Request {
   const peer: Peer = {
+    id: 0,
     identity: ownIdentity,
     isAuthenticated: true,
     clientSoftwareName: '',

@@ -23,6 +23,7 @@ const apiVersions = apiRow(18)!;
 /** A connection's requests in order, as engine/net would start them: one that can't start holds back the rest. */
 class FakeConnection implements DispatchedConnection {
   readonly peer = {
+    id: 0,
     identity: ownIdentity,
     isAuthenticated: true,
     clientSoftwareName: '',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { test } from 'node:test';
+import type { MovedConnection } from '../../../../engine/connections/moved-connection.ts';
 import { ConnectionRelay } from '../../../../engine/coordinator/connection-relay.ts';
 import { ConnectionCounts } from '../../../../engine/net/connection-counts.ts';
 
@@ -24,7 +25,13 @@ function setUp(shards: number) {
   );
   const dead = new Set<number>();
   const sentTo: number[] = [];
+  const tlsCalls: string[] = [];
+  const tls = {
+    hold: (offer: number) => tlsCalls.push(`hold ${offer}`) > 0,
+    discard: (offer: number) => void tlsCalls.push(`discard ${offer}`),
+  };
   const options = {
+    tls,
     shards,
     connectionCounts,
     accept: (offer: number) => (offer === gone ? null : offer),
@@ -37,7 +44,13 @@ function setUp(shards: number) {
     relay.take(from, { kind: 'handOver', offer: fd, address, listener: 'A', ...(to === undefined ? {} : { to }) });
     return fd;
   };
-  return { counts, connectionCounts, dead, sentTo, relay, give };
+  const command = (from: number, to: number, protocol = 'PLAINTEXT') => {
+    const fd = openSync('/dev/null', 'r');
+    const moved = { isCommanded: true, peer: { identity: { protocol } } } as MovedConnection;
+    relay.take(from, { kind: 'handOver', offer: fd, address, listener: 'A', to, moved });
+    return fd;
+  };
+  return { counts, connectionCounts, dead, sentTo, relay, give, command, tls, tlsCalls };
 }
 
 test('connections that came to one shard at once are spread over all', () => {
@@ -108,4 +121,30 @@ test('a connection that ended with the shard that offered it goes nowhere', () =
   relay.take(0, { kind: 'handOver', offer: gone, address, listener: 'A' });
   assert.deepEqual(sentTo, []);
   assert.equal(counts[0]!.total, 1);
+});
+
+test('a move on command ignores the numbers of connections, and returns to its sender only from a dead shard', () => {
+  const { counts, connectionCounts, dead, sentTo, command } = setUp(3);
+  for (const shard of [0, 0, 1, 1, 1]) counts[shard]!.enter(address);
+  dead.add(2);
+  command(0, 1);
+  command(0, 2);
+  assert.deepEqual(sentTo, [1, 0]);
+  assert.deepEqual(
+    [0, 1, 2].map((shard) => ConnectionCounts.of(connectionCounts, shard)),
+    [1, 4, 0],
+  );
+});
+
+test('the TLS state of a moving connection is held on its way, and discarded if its new shard dies', () => {
+  const { counts, sentTo, relay, command, tls, tlsCalls } = setUp(2);
+  for (let n = 0; n < 3; n++) counts[0]!.enter(address);
+  command(0, 1);
+  const encrypted = command(0, 1, 'SASL_SSL');
+  relay.died(1);
+  assert.deepEqual(tlsCalls, [`hold ${encrypted}`, `discard ${encrypted}`]);
+  tls.hold = () => false;
+  const lost = command(0, 1, 'SSL');
+  assert.throws(() => fstatSync(lost), { code: 'EBADF' });
+  assert.deepEqual(sentTo, [1, 1]);
 });

@@ -75,6 +75,7 @@ class Fixture {
       releaseRequest() {},
     };
     const peer: Peer = {
+      id: 0,
       identity: { ...ownIdentity, listenerName: 'CONTROLLER' },
       isAuthenticated: true,
       ...(authorizer && { authorizer }),

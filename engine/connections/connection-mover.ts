@@ -1,0 +1,164 @@
+import type { Clock, Timer } from '../base/clock.ts';
+import { limits } from '../base/limits.ts';
+import type { Logger } from '../base/logger.ts';
+import { connectionMoveLimits as moveLimits } from '../base/move-limits.ts';
+import { FetchHome } from '../broker/fetch-home.ts';
+import { stopShareFetch } from '../broker/share/open-session.ts';
+import type { ConnectionCounts } from '../net/connection-counts.ts';
+import { type ConnectionMoves, type MovedConnection, movedPeer } from './moved-connection.ts';
+import type { ServedConnection } from './served-connection.ts';
+
+export interface ConnectionMoverOptions {
+  readonly moves: ConnectionMoves;
+  readonly counts: ConnectionCounts;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The connection is no longer this shard's, but it is still counted. */
+  readonly left: (connection: ServedConnection) => void;
+}
+
+/** A move that the coordinator has asked for. */
+interface PendingMove {
+  readonly to: number;
+  readonly untilMs: number;
+  /** Ends the drain, or begins the next one. */
+  timer: Timer | undefined;
+}
+
+const notMuted = Number.NEGATIVE_INFINITY;
+
+/**
+ * Moves the connections of one shard to others, and continues those that come from there. A connection moves when all
+ * its started requests are answered and the responses are sent, so no request is reordered or run twice.
+ */
+export class ConnectionMover {
+  private readonly options: ConnectionMoverOptions;
+  private readonly pending = new Map<ServedConnection, PendingMove>();
+  /** Pending moves that have not begun, oldest first. */
+  private readonly queued = new Set<ServedConnection>();
+  private willBegin = false;
+
+  constructor(options: ConnectionMoverOptions) {
+    this.options = options;
+  }
+
+  /** Replaces earlier commands for these connections. If `to` is this shard, they stay. */
+  command(to: number, connections: readonly ServedConnection[]): void {
+    const { moves, clock } = this.options;
+    const untilMs = clock.monotonicMs() + moveLimits.pendingMs;
+    for (const connection of connections) {
+      if (to === moves.self) {
+        this.cancel(connection);
+        continue;
+      }
+      this.forget(connection);
+      this.pending.set(connection, { to, untilMs, timer: undefined });
+      this.queued.add(connection);
+    }
+    if (!this.willBegin) this.beginSome();
+  }
+
+  forget(connection: ServedConnection): void {
+    this.pending.get(connection)?.timer?.cancel();
+    this.pending.delete(connection);
+    this.queued.delete(connection);
+  }
+
+  private cancel(connection: ServedConnection): void {
+    this.forget(connection);
+    connection.stopDraining();
+  }
+
+  private beginSome(): void {
+    this.willBegin = false;
+    let left = moveLimits.atOnce;
+    for (const connection of this.queued) {
+      if (left-- === 0) {
+        this.willBegin = true;
+        this.options.moves.defer(() => this.beginSome());
+        return;
+      }
+      this.queued.delete(connection);
+      this.drain(connection, this.pending.get(connection)!);
+    }
+  }
+
+  /**
+   * The drain is limited, because a request may take minutes (JoinGroup), and a client may write all its requests before
+   * it reads a response. Between drains the connection still moves as soon as nothing is under way.
+   */
+  private drain(connection: ServedConnection, move: PendingMove): void {
+    const { clock } = this.options;
+    if (clock.monotonicMs() >= move.untilMs) {
+      this.cancel(connection);
+      return;
+    }
+    move.timer = clock.schedule(moveLimits.drainMs, () => {
+      move.timer = clock.schedule(moveLimits.retryMs, () => this.drain(connection, move));
+      connection.stopDraining();
+    });
+    connection.peer.hurry?.();
+    stopShareFetch(connection.peer);
+    connection.drain();
+  }
+
+  /**
+   * Nothing is under way on the connection. Without a command it moves to the shard that owns most of what it fetches,
+   * unless that shard has more connections already.
+   */
+  quiet(connection: ServedConnection): void {
+    const { counts, clock } = this.options;
+    const commanded = this.pending.size === 0 ? undefined : this.pending.get(connection);
+    const to = commanded?.to ?? connection.peer.home?.elsewhere(clock.monotonicMs()) ?? -1;
+    if (to === -1 || !connection.mayMove) return;
+    if (commanded !== undefined || counts.mayGoTo(to)) this.give(connection, to, commanded !== undefined);
+  }
+
+  private give(connection: ServedConnection, to: number, isCommanded: boolean): void {
+    const { moves, clock, logger, left } = this.options;
+    const { peer, lastActiveMs, turnAtMs, mutedUntilMs } = connection;
+    const { remoteAddress: address } = connection.transport;
+    const taken = connection.takeOut();
+    if (taken === null) {
+      peer.home = undefined;
+      this.cancel(connection);
+      return;
+    }
+    left(connection);
+    logger.debug({ client: address, shard: to, isCommanded }, 'a connection moves to another shard');
+    const aheadMs = moves.sharedMs() - clock.monotonicMs();
+    const moved: MovedConnection = {
+      isCommanded,
+      peer: movedPeer(peer, aheadMs),
+      sessions: moves.takeSessions(peer),
+      received: taken.received,
+      lastActiveMs: lastActiveMs + aheadMs,
+      turnAtMs: turnAtMs + aheadMs,
+      mutedUntilMs: mutedUntilMs === 0 ? notMuted : mutedUntilMs + aheadMs,
+    };
+    moves.give({ offer: taken.offer, address, listener: peer.identity.listenerName, to, moved });
+  }
+
+  /** Gives a new connection the state that it had on its old shard. Returns how long quotas still hold it back. */
+  adopt(connection: ServedConnection, moved: MovedConnection): number {
+    const { moves, clock } = this.options;
+    const { peer } = connection;
+    const nowMs = clock.monotonicMs();
+    const aheadMs = nowMs - moves.sharedMs();
+    Object.assign(peer, movedPeer(moved.peer, aheadMs));
+    // A connection moves only after its handshake and its authentication.
+    connection.isSecured = true;
+    peer.isAuthenticated = true;
+    const staysMs = moved.isCommanded ? moveLimits.staysMs : limits.homeForMs;
+    peer.home = new FetchHome(moves.self, moves.shards, nowMs + staysMs);
+    moves.adoptSessions(peer, moved.sessions);
+    connection.lastActiveMs = moved.lastActiveMs + aheadMs;
+    connection.turnAtMs = moved.turnAtMs + aheadMs;
+    if (moved.received.length > 0) {
+      connection.takeIn(moved.received);
+      // Its transport has no socket yet.
+      moves.defer(() => connection.proceed());
+    }
+    return moved.mutedUntilMs + aheadMs - nowMs;
+  }
+}

@@ -1,0 +1,42 @@
+import type { DispatchedConnection } from '../broker/dispatch.ts';
+import type { Peer } from '../broker/request.ts';
+import { Connection } from '../net/connection.ts';
+import { usesSasl, usesTls } from '../security/protocols.ts';
+import { userPrincipal } from '../security/sasl/exchange.ts';
+import type { ListenerTerms } from './listener-terms.ts';
+
+/** A connection as the dispatcher sees it. */
+export class ServedConnection extends Connection implements DispatchedConnection {
+  peer!: Peer;
+  /** Nothing is read from the connection before this time (`max.connection.creation.rate`). */
+  turnAtMs = 0;
+  /** Quotas hold the client back until this time; 0: they do not. */
+  mutedUntilMs = 0;
+  /** False while it waits for room (`max.connections`). */
+  isServed = false;
+  /** Its TLS handshake is done. */
+  isSecured = false;
+
+  terms!: ListenerTerms;
+
+  protected override get isLoggingIn(): boolean {
+    return !this.peer.isAuthenticated;
+  }
+
+  /** The state of a TLS handshake or of a SASL exchange cannot move. */
+  override get mayMove(): boolean {
+    const { peer, terms } = this;
+    if (!this.isServed || (usesTls(terms.protocol) && !this.isSecured)) return false;
+    return peer.isAuthenticated && peer.logIn === undefined && super.mayMove;
+  }
+
+  /** Takes the client's name from its certificate, unless the client has to log in. */
+  secured(subject: string | null): void {
+    this.isSecured = true;
+    const { principalRules, protocol } = this.terms;
+    if (subject === null || usesSasl(protocol)) return;
+    const mapped = principalRules.nameOf(subject);
+    if ('refusal' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.refusal}`);
+    else this.peer.identity = { ...this.peer.identity, principal: userPrincipal(mapped.name) };
+  }
+}

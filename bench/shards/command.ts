@@ -12,7 +12,7 @@ import { record } from '../report.ts';
 import { measureRows } from './measure.ts';
 import { readShardsOptions, type ShardsOptions, usage } from './options.ts';
 import { linesOf } from './results.ts';
-import { externalSide, type Side, startSide } from './side.ts';
+import { externalSide, type Side, startSide, withTopic } from './side.ts';
 import { tableOfRow } from './table.ts';
 
 export async function shardsCommand(args: readonly string[]): Promise<void> {
@@ -37,8 +37,13 @@ async function startAndReport(options: ShardsOptions): Promise<void> {
   const release = await holdMemory(logRoot(options.suite.logRoot), options.suite.ballastGb);
   const sides: Side[] = [];
   try {
-    for (const column of options.columns) sides.push(await startSide(column, options.suite));
-    for (const side of sides) side.suspend();
+    for (const column of options.columns) {
+      const side = await startSide(column, options.suite);
+      sides.push(side);
+      // Once it serves a partition, its start is complete and no timeout of the start can expire.
+      await withTopic(side, 1, async () => {});
+      side.suspend();
+    }
     await report(sides, options);
   } finally {
     await Promise.all(sides.map((side) => side.stop()));

@@ -12,7 +12,7 @@ import type { Side } from './side.ts';
 /** A broker compiles code and collects garbage for some seconds after a start or a load. */
 const maxSettleSeconds = 10;
 /** Limits the size of a topic during the warm-up. */
-const maxWarmRoundSeconds = 10;
+const maxWarmRoundSeconds = 15;
 /** An estimate of what a round takes besides its load. */
 const overheadSeconds = 1;
 
@@ -24,7 +24,7 @@ export async function* measureRows(
 ): AsyncGenerator<RowResult> {
   const { rows, suite } = options;
   const loads = suite.warmSeconds > 0 ? rows.filter(isLoad) : [];
-  const groups = options.warmsInTurn ? sides.map((side) => [side]) : [sides];
+  const warmSeconds = suite.warmSeconds / loads.length;
   const rowSeconds = sides.length * suite.rounds * (suite.seconds + overheadSeconds);
   const steps = [
     ...rows.filter((row) => row === 'rest').map((row) => ({ row, isWarmUp: false })),
@@ -32,7 +32,7 @@ export async function* measureRows(
     ...rows.filter((row) => row !== 'rest').map((row) => ({ row, isWarmUp: false })),
   ].map((step) =>
     step.isWarmUp
-      ? { ...step, name: `warm-up of ${step.row}`, seconds: groups.length * suite.warmSeconds }
+      ? { ...step, name: `warm-up of ${step.row}`, seconds: sides.length * warmSeconds }
       : { ...step, name: step.row, seconds: rowSeconds },
   );
   progress.plan(steps);
@@ -41,8 +41,11 @@ export async function* measureRows(
     progress.begin(name);
     const keyOf = (side: Side): string => `${row} ${side.column.label}`;
     if (isWarmUp) {
-      for (const group of groups) {
-        await whileRunning(group, async (side) => void warmths.set(keyOf(side), await warm(side, row, options)));
+      for (const side of sides) {
+        progress.round(side.column.label, -1, suite.rounds);
+        await whileRunning([side], async () => {
+          warmths.set(keyOf(side), await warm(side, row, warmSeconds, options.rateFactor));
+        });
       }
       continue;
     }
@@ -58,14 +61,14 @@ export async function* measureRows(
   }
 }
 
-async function warm(side: Side, row: RowName, { suite, rateFactor }: ShardsOptions): Promise<Warmth> {
+async function warm(side: Side, row: RowName, warmSeconds: number, rateFactor: number): Promise<Warmth> {
   const startMs = performance.now();
   const elapsed = (): number => (performance.now() - startMs) / 1000;
   const turns: Figures[] = [];
   do {
-    const seconds = Math.min(maxWarmRoundSeconds, Math.max(0.1, suite.warmSeconds - elapsed()));
+    const seconds = Math.min(maxWarmRoundSeconds, Math.max(0.1, warmSeconds - elapsed()));
     turns.push(await rounds[row](side, { seconds, rateFactor }));
-  } while (elapsed() < suite.warmSeconds);
+  } while (elapsed() < warmSeconds);
   return warmthOf(turns, elapsed());
 }
 

@@ -18,10 +18,9 @@ export const usage = `usage: npm run bench -- shards [options]   the broker's co
                         one-record  one record in each request, 2,000 requests a second
                         latency     end to end at 1,000 records a second
                         rest-after  as rest, after the loads
-  --warm S            seconds of each chosen load for each column before any load is measured (${usualWarmSeconds})
-  --warm-in-turn      warm the columns one after the other instead of all at once
+  --warm S            seconds of warm-up for each column, divided among the chosen loads (${usualWarmSeconds})
   --rounds N          rounds of each column, in turn (3)
-  --seconds S         length of a round (3)
+  --seconds S         length of a round (2)
   --rate-factor X     multiplies the fixed rates (1)
   --port P --pid PID  start no broker, and put the load on the one at 127.0.0.1:P. Nothing is recorded
   --property k=v --log-root DIR --ballast-gb N (2) --results FILE   as of the suite
@@ -32,7 +31,6 @@ export interface ShardsOptions {
   /** In the order in which they are measured. */
   readonly rows: readonly RowName[];
   readonly rateFactor: number;
-  readonly warmsInTurn: boolean;
   readonly external: { readonly port: number; readonly pid: number } | null;
   readonly suite: Options;
 }
@@ -42,9 +40,8 @@ const flags = {
   shards: { type: 'string' },
   rows: { type: 'string', default: rowNames.join() },
   warm: { type: 'string', default: String(usualWarmSeconds) },
-  'warm-in-turn': { type: 'boolean', default: false },
   rounds: { type: 'string', default: '3' },
-  seconds: { type: 'string', default: '3' },
+  seconds: { type: 'string', default: '2' },
   'rate-factor': { type: 'string', default: '1' },
   port: { type: 'string' },
   pid: { type: 'string' },
@@ -71,7 +68,6 @@ export function readShardsOptions(args: readonly string[], host: string): Shards
     columns: parseColumns(values.shards ?? defaultColumns),
     rows: rowNames.filter((row) => rows.includes(row)),
     rateFactor: Number(values['rate-factor']),
-    warmsInTurn: values['warm-in-turn'],
     external: readExternal(values),
     suite: readOptions(passedOn, host)!,
   };

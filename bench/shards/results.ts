@@ -14,7 +14,7 @@ export interface RowResult {
 
 /** `startedAt` is the same in all lines of a run. */
 export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOptions, startedAt: string): object[] {
-  const { rateFactor, warmsInTurn } = options;
+  const { rateFactor } = options;
   const { rounds, seconds, warmSeconds, ballastGb, largePages, properties } = options.suite;
   const peers = cells.filter(({ column }) => column.name === 'peer');
   const settings = [
@@ -35,7 +35,7 @@ export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOption
     return {
       ...lineOf(run, options.suite, startedAt),
       // Only the options that apply to this command, none of which is a path.
-      flags: { rounds, seconds, warmSeconds, warmsInTurn, rateFactor, ballastGb, largePages, properties },
+      flags: { rounds, seconds, warmSeconds, rateFactor, ballastGb, largePages, properties },
       doubts: [...doubts, ...doubtsOf({ rounds: run.rounds })],
     };
   });

@@ -1,7 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { PartitionRow, ThreadIndex, TopicRow } from '../base/brands.ts';
 import { limits } from '../base/limits.ts';
-import { shardOf } from '../metadata/columns/placement.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
 import type { PartitionQuestion } from './partition-questions.ts';
@@ -32,7 +31,7 @@ export function placeOf(
   const isHere =
     partitions.leader(row) === services.nodeId || (!onlyOfLeader && partitions.hasReplica(row, services.nodeId));
   if (!isHere) return whyNotLed(services, row, currentLeaderEpoch);
-  const owner = shardOf(topics.nameHashOf(topicRow), partition, services.shards);
+  const owner = services.placement.shardOf(topics.nameHashOf(topicRow), partition);
   return { owner, row, topicGeneration: topics.generationOf(topicRow) };
 }
 

@@ -118,7 +118,7 @@ export interface FetchedRecords {
 export class FetchTarget {
   /** Used only for counting. */
   topicRow = -1;
-  readonly shard: number;
+  shard: number;
   readonly row: number;
   readonly topicGeneration: number;
   readonly currentLeaderEpoch: number;
@@ -155,6 +155,14 @@ export class FetchTarget {
     this.lastFetchedEpoch = lastFetchedEpoch;
     this.fetchOffset = fetchOffset;
     this.maxBytes = maxBytes;
+  }
+
+  /** Gives back the result, so that the partition can be read again. */
+  reset(): void {
+    this.records?.release();
+    this.records = undefined;
+    this.errorCode = 0;
+    this.abortedTransactions = [];
   }
 }
 

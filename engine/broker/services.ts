@@ -5,6 +5,7 @@ import type { Patterns } from '../base/patterns.ts';
 import type { Random } from '../base/random.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
@@ -26,6 +27,7 @@ import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
 import type { ShareServices } from './share/share-services.ts';
+import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
 import type { CallQuestion } from './wake-calls.ts';
 import type { WatchServices } from './watch.ts';
@@ -37,7 +39,10 @@ export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[
 export interface BrokerServices {
   readonly nodeId: NodeId;
   readonly shard: number;
+  /** The most shards that the node may have. */
   readonly shards: number;
+  readonly placement: ShardPlacement;
+  readonly trafficSample: TrafficSample;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -24,6 +24,11 @@ export interface CallQuestion {
   readonly cursor: CallCursor;
 }
 
+interface ReadPage extends CallPage {
+  /** On the clock that all threads share. */
+  readonly readAtMs: number;
+}
+
 const nothing: CallAnswer = { errorCode: 0, pages: [], refused: [] };
 
 /** `asked` is null if the follower only wants to know whether this broker calls. */
@@ -52,7 +57,7 @@ function wait(
   answer: (answer: CallAnswer) => void,
 ): void {
   const questions = Array.from(
-    { length: services.shards },
+    { length: services.placement.runningShards },
     (_, shard): CallQuestion => ({ kind: 'calls', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
   );
   const waits: { cancel(): void }[] = [];
@@ -90,15 +95,18 @@ function wait(
   }
 }
 
-/** All shards are read, so that a busy one does not keep the calls of the others waiting. */
+/**
+ * All shards are read, so that a busy one does not keep the calls of the others waiting. The pages are in the order in
+ * which they were read, because a partition may have been handed off in between.
+ */
 function read(questions: readonly CallQuestion[], services: BrokerServices, answer: (answer: CallAnswer) => void) {
-  const pages: CallPage[] = [];
+  const pages: ReadPage[] = [];
   let left = questions.length;
   for (const [shard, question] of questions.entries()) {
     services.askCalls(shard, { ...question, step: 'read' }, (page) => {
-      if (page !== undefined) pages.push(page as CallPage);
+      if (page !== undefined) pages.push(page as ReadPage);
       left -= 1;
-      if (left === 0) answer({ ...nothing, pages });
+      if (left === 0) answer({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) });
     });
   }
 }

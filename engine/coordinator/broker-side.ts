@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers';
 import type { DirectoryId, Offset, PartitionRow, Uuid } from '../base/brands.ts';
+import { tableLimits } from '../base/limits.ts';
 import { Slices } from '../base/slices.ts';
 import { BrokerRegistration } from '../controller-access/channel/broker-registration.ts';
 import { ControllerRegistration } from '../controller-access/channel/controller-registration.ts';
@@ -49,7 +50,7 @@ export interface BrokerSideOptions extends ShardFacts {
 export class BrokerSide {
   readonly threads: ShardThreads;
   private readonly options: BrokerSideOptions;
-  private readonly shared = new SharedMetadataWriter();
+  private readonly shared: SharedMetadataWriter;
   private readonly milestones = new Milestones();
   private readonly stale = new StaleCheckpoints(async (topics) => this.checkpoints?.write(undefined, topics));
   private publisher!: Publisher;
@@ -68,6 +69,7 @@ export class BrokerSide {
 
   constructor(options: BrokerSideOptions) {
     this.options = options;
+    this.shared = new SharedMetadataWriter(tableLimits, options.shards);
     this.incarnationId = randomUuid(options.metadata.random);
     const { metadata } = options;
     this.threads = new ShardThreads({
@@ -102,7 +104,7 @@ export class BrokerSide {
 
   /** The metadata log is open, but not started yet. */
   attach(): void {
-    const { metadata, shards, failures } = this.options;
+    const { metadata, failures } = this.options;
     const { config, codec, fatal } = this.options.node;
     const warnings = new DynamicConfigWarnings(config, failures.clientLog);
     this.publisher = new Publisher({
@@ -110,7 +112,6 @@ export class BrokerSide {
       shared: this.shared,
       nodeId: config.nodeId,
       clusterId: metadata.clusterId,
-      shards,
       kraftVersion: () => metadata.raft.kraftVersion,
       send: (shard, message) => {
         if (message.kind === 'segments' && shard === 0) this.addSegments(message.segments);

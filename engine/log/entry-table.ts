@@ -1,3 +1,10 @@
+/** A table between two threads. */
+export interface TableData {
+  readonly bytes: Uint8Array;
+  readonly persistedCount: number;
+  readonly hasFile: boolean;
+}
+
 /**
  * Entries of fixed size in the format of the file. They are only added at the end, or cut off there. The table
  * remembers what the file already has, so a flush writes only the rest.
@@ -45,6 +52,17 @@ export class EntryTable {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#count = Math.floor(bytes.length / this.entryBytes);
     this.persistedCount = this.#count;
+  }
+
+  export(): TableData {
+    const bytes = Uint8Array.prototype.slice.call(this.#bytes, 0, this.#count * this.entryBytes);
+    return { bytes, persistedCount: this.persistedCount, hasFile: this.hasFile };
+  }
+
+  import({ bytes, persistedCount, hasFile }: TableData): void {
+    this.adopt(bytes);
+    this.persistedCount = persistedCount;
+    this.hasFile = hasFile;
   }
 
   cutTo(count: number): void {

@@ -107,8 +107,12 @@ export class LeaderEpochs {
     for (let i = 1; i < entries.length; i++) {
       if (entries[i].epoch <= entries[i - 1].epoch || entries[i].startOffset < entries[i - 1].startOffset) return null;
     }
+    return LeaderEpochs.of(entries);
+  }
+
+  static of(entries: readonly EpochStart[]): LeaderEpochs {
     const epochs = new LeaderEpochs();
-    epochs.#entries = entries;
+    epochs.#entries = [...entries];
     return epochs;
   }
 }

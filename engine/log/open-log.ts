@@ -26,6 +26,7 @@ import {
 import { LeaderEpochs } from './leader-epochs.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from './log-error.ts';
 import { type LogEnvironment, LogState } from './log-state.ts';
+import { importLog, type LogData } from './log-transfer.ts';
 import { PartitionLog } from './partition-log.ts';
 import { parsePartitionMetadata, partitionMetadataMaxBytes, writePartitionMetadata } from './partition-metadata.ts';
 import { PreloadedDisk } from './preloaded-disk.ts';
@@ -65,17 +66,7 @@ export interface OpenLogOptions {
  * another topic.
  */
 export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): void {
-  const directory = options.directory ?? partitionDirectoryName(options.topic, options.partition);
-  const state = new LogState(
-    options.disk,
-    options.environment,
-    options.topic,
-    options.partition,
-    options.topicId,
-    directory,
-    options.config,
-    logLimits.producersPerPartition,
-  );
+  const state = emptyState(options);
   state.logStartOffset = options.logStartOffset;
   state.cleanedOffset = options.cleanedOffset ?? 0;
   listDirectory(state, (error, entries) => {
@@ -91,6 +82,32 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
       return closeFiles(state, () => done(openError, new PartitionLog(state)));
     });
   });
+}
+
+type LogPlace = Pick<
+  OpenLogOptions,
+  'disk' | 'environment' | 'topic' | 'partition' | 'topicId' | 'config' | 'directory'
+>;
+
+/** Continues with a log that another thread of this process has exported. No file is read. */
+export function resumeLog(options: LogPlace, data: LogData): PartitionLog {
+  const state = emptyState(options);
+  importLog(state, data);
+  return new PartitionLog(state);
+}
+
+function emptyState(options: LogPlace): LogState {
+  const directory = options.directory ?? partitionDirectoryName(options.topic, options.partition);
+  return new LogState(
+    options.disk,
+    options.environment,
+    options.topic,
+    options.partition,
+    options.topicId,
+    directory,
+    options.config,
+    logLimits.producersPerPartition,
+  );
 }
 
 /** Lists the log's directory. If the disk can read small files together with it, the log is opened from these. */

@@ -14,6 +14,7 @@ import type { EpochEndOffset } from './leader-epochs.ts';
 import { lendRecords } from './lend.ts';
 import { closedError, type Finished, type LogDone, LogError, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
+import { exportLog, type LogData } from './log-transfer.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './offset-lookup.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
 import type { AppendOrigin, ProducerState, ProducerVerdict } from './producer-state.ts';
@@ -127,6 +128,24 @@ export class PartitionLog {
   get isIdle(): boolean {
     const { writes, flushes, cleaning } = this.#state;
     return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && cleaning === null;
+  }
+
+  get isExportable(): boolean {
+    return this.isIdle && this.#state.retention === null && this.#state.cleaningBars === 0;
+  }
+
+  get isBeingCleaned(): boolean {
+    return this.#state.cleaning !== null;
+  }
+
+  /** The bytes that this process has appended. */
+  get appendedBytes(): number {
+    return this.#state.appendedBytes;
+  }
+
+  /** See `exportLog`; `resumeLog` continues with the result. */
+  export(closed: Finished): LogData {
+    return exportLog(this.#state, closed);
   }
 
   get hasOpenTransaction(): boolean {

@@ -7,6 +7,15 @@ const fieldsPerBatch = 4;
 export const noEpoch = -1;
 export const noOffset = -1;
 
+/** An entry between two threads. */
+export interface ProducerData
+  extends Pick<
+    ProducerEntry,
+    'epoch' | 'coordinatorEpoch' | 'lastTimestampMs' | 'currentTxnFirstOffset' | 'endedAtMs'
+  > {
+  readonly batches: readonly number[];
+}
+
 /** What a log knows about one producer id. */
 export class ProducerEntry {
   epoch = noEpoch;
@@ -23,6 +32,19 @@ export class ProducerEntry {
   /** Oldest first: (last sequence, last offset, offset delta, timestamp) for each remembered batch. */
   readonly #batches = new Float64Array(cachedBatchesPerProducer * fieldsPerBatch);
   #count = 0;
+
+  export(): ProducerData {
+    const { epoch, coordinatorEpoch, lastTimestampMs, currentTxnFirstOffset, endedAtMs } = this;
+    const batches = [...this.#batches.subarray(0, this.#count * fieldsPerBatch)];
+    return { epoch, coordinatorEpoch, lastTimestampMs, currentTxnFirstOffset, endedAtMs, batches };
+  }
+
+  static import({ batches, ...fields }: ProducerData): ProducerEntry {
+    const entry = Object.assign(new ProducerEntry(), fields);
+    entry.#batches.set(batches);
+    entry.#count = batches.length / fieldsPerBatch;
+    return entry;
+  }
 
   /** Sequence of the last record of the newest batch, or -1. */
   get lastSequence(): number {

@@ -34,9 +34,14 @@ export class ProducerSnapshotEncoder {
   readonly #producers: Iterator<[ProducerKey, ProducerEntry]>;
   #end: number = at.entries;
 
-  constructor(producers: ReadonlyMap<ProducerKey, ProducerEntry>) {
-    this.#bytes = new Uint8Array(producerSnapshotBytes(producers.size));
+  /** `encoded`: a snapshot that another thread has finished, in place of the producers. */
+  constructor(producers: ReadonlyMap<ProducerKey, ProducerEntry>, encoded?: Uint8Array) {
+    this.#bytes = encoded ?? new Uint8Array(producerSnapshotBytes(producers.size));
     this.#producers = producers.entries();
+    if (encoded !== undefined) {
+      this.#end = encoded.length;
+      return;
+    }
     writeInt16(this.#bytes, at.version, version);
     writeInt32(this.#bytes, at.count, producers.size);
   }

@@ -10,7 +10,7 @@ import {
   noSequence,
 } from '../protocol/records/batch-view.ts';
 import { readEndTransactionMarker } from './control-record.ts';
-import { noEpoch, noOffset, ProducerEntry, sequenceAfter } from './producer-entry.ts';
+import { noEpoch, noOffset, type ProducerData, ProducerEntry, sequenceAfter } from './producer-entry.ts';
 import { type ProducerKey, readProducerKey } from './producer-key.ts';
 import { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
@@ -38,6 +38,13 @@ interface OpenTransaction {
 
 interface EndedTransaction extends OpenTransaction {
   readonly lastOffset: number;
+}
+
+/** The state between two threads. */
+export interface ProducersData {
+  readonly entries: readonly (readonly [ProducerKey, ProducerData])[];
+  readonly unreplicated: readonly EndedTransaction[];
+  readonly mapEndOffset: number;
 }
 
 /** The producers of one partition: idempotence, and open transactions (Kafka's producer state, KIP-98). */
@@ -184,6 +191,16 @@ export class ProducerState {
       if (entry.currentTxnFirstOffset >= 0) this.#open.push({ producerId, firstOffset: entry.currentTxnFirstOffset });
     }
     this.#open.sort((a, b) => a.firstOffset - b.firstOffset);
+  }
+
+  export(): ProducersData {
+    const entries = Array.from(this.#entries, ([producerId, entry]) => [producerId, entry.export()] as const);
+    return { entries, unreplicated: [...this.#unreplicated], mapEndOffset: this.mapEndOffset };
+  }
+
+  import({ entries, unreplicated, mapEndOffset }: ProducersData): void {
+    this.load(new Map(entries.map(([producerId, data]) => [producerId, ProducerEntry.import(data)])), mapEndOffset);
+    for (const transaction of unreplicated) this.#unreplicated.push(transaction);
   }
 
   /** Adds earlier batches of a producer that were found after a snapshot was loaded. */

@@ -1,7 +1,7 @@
 import type { NodeId, Offset, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
 import { MetadataNeeds } from '../metadata/columns/metadata-needs.ts';
 import { forEachRow } from '../metadata/columns/partition-rows.ts';
-import { shardOf, topicNameHashOfString } from '../metadata/columns/placement.ts';
+import { topicNameHashOfString } from '../metadata/columns/placement.ts';
 import type { SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
@@ -29,11 +29,12 @@ export class ColumnPublisher {
   readonly #image: MetadataImage;
   readonly #shared: SharedMetadataWriter;
   readonly #nodeId: NodeId;
-  readonly #shardCount: number;
+  /** The shards that are published to. */
+  readonly #shardCount: () => number;
   /** Rows of the topics that are in the columns. */
   readonly #rows = new Map<TopicId, TopicRow>();
 
-  constructor(image: MetadataImage, shared: SharedMetadataWriter, nodeId: NodeId, shardCount: number) {
+  constructor(image: MetadataImage, shared: SharedMetadataWriter, nodeId: NodeId, shardCount: () => number) {
     this.#image = image;
     this.#shared = shared;
     this.#nodeId = nodeId;
@@ -196,7 +197,7 @@ export class ColumnPublisher {
     const count = Math.min(topics.partitionCountOf(topicRow), block.count);
     forEachRow(topics.runsOf(topicRow), count, (index, row) => {
       if (index < first || !block.shape(index).replicas.includes(this.#nodeId)) return;
-      const shard = shards[shardOf(hash, index, this.#shardCount)];
+      const shard = shards[this.#shared.placement.shardOf(hash, index)];
       (block.leader(index) === this.#nodeId ? shard.lead : shard.follow).push(row);
     });
   }
@@ -206,10 +207,10 @@ export class ColumnPublisher {
   }
 
   #shardOf(topicName: string, partition: number): number {
-    return shardOf(topicNameHashOfString(topicName), partition, this.#shardCount);
+    return this.#shared.placement.shardOf(topicNameHashOfString(topicName), partition);
   }
 
   #noRows(): ShardRows[] {
-    return Array.from({ length: this.#shardCount }, () => ({ lead: [], altered: [], follow: [], remove: [] }));
+    return Array.from({ length: this.#shardCount() }, () => ({ lead: [], altered: [], follow: [], remove: [] }));
   }
 }

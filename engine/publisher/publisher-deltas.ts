@@ -12,7 +12,6 @@ export interface DeltaParts {
   readonly image: CommittedView;
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  readonly shards: number;
   readonly kraftVersion: number;
   readonly kraftVersionChanged: boolean;
 }

@@ -13,7 +13,6 @@ export interface PublisherOptions {
   readonly shared: SharedMetadataWriter;
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  readonly shards: number;
   /** Finalized level of kraft.version, which is stored by the quorum and not in the image. */
   kraftVersion(): number;
   /** Messages to one shard arrive in order. */
@@ -45,6 +44,8 @@ export class Publisher {
   #jobs: Job[] | null = null;
   /** Publishing is paused: the next change must wait, or the next part of the image has its turn later. */
   #isHeld = false;
+  #isPaused = false;
+  #whenPaused: (() => void) | undefined;
   #segmentsNumber = 0;
   /** Shards that have not acknowledged the last segments yet. */
   readonly #segmentsAwaited = new Set<ThreadIndex>();
@@ -57,9 +58,9 @@ export class Publisher {
 
   constructor(options: PublisherOptions) {
     this.#options = options;
-    const { image, shared, nodeId, shards } = options;
-    this.#columns = new ColumnPublisher(image, shared, nodeId, shards);
-    this.#acknowledged = new Array<Offset>(shards).fill(-1);
+    const { image, shared, nodeId } = options;
+    this.#columns = new ColumnPublisher(image, shared, nodeId, () => this.#acknowledged.length);
+    this.#acknowledged = new Array<Offset>(shared.placement.homeShards).fill(-1);
   }
 
   /** The image offset that all shards have applied, -1 for none. */
@@ -96,17 +97,40 @@ export class Publisher {
   acknowledge(shard: ThreadIndex, imageOffset: Offset): void {
     if (imageOffset > this.#acknowledged[shard]) this.#acknowledged[shard] = imageOffset;
     const all = Math.min(...this.#acknowledged);
-    if (all <= this.#publishedOffset) return;
-    this.#publishedOffset = all;
-    this.#options.shared.reclaim(all);
-    this.#options.published(all);
+    if (all > this.#publishedOffset) {
+      this.#publishedOffset = all;
+      this.#options.shared.reclaim(all);
+      this.#options.published(all);
+    }
+    this.#tellIfPaused();
+  }
+
+  /** Publishes nothing until `resume`. Calls `paused` when all shards have applied what was published before. */
+  pause(paused: () => void): void {
+    assert(!this.#isPaused && this.#publishedOffset >= 0, 'publisher: paused twice, or before the first image');
+    this.#isPaused = true;
+    this.#whenPaused = paused;
+    this.#tellIfPaused();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#pump();
+  }
+
+  #tellIfPaused(): void {
+    const paused = this.#whenPaused;
+    if (paused === undefined || Math.min(...this.#acknowledged) < this.#sentOffset) return;
+    this.#whenPaused = undefined;
+    paused();
   }
 
   /**
-   * A shard died and was replaced. The new one has the shared columns as they are now, and gets everything again. What
+   * A shard died and was replaced, or is the next one to be added. The new one has the shared columns as they are now, and gets everything again. What
    * the old one had not acknowledged counts as acknowledged when the new one has applied it.
    */
   shardRestarted(shard: ThreadIndex): void {
+    assert(shard <= this.#acknowledged.length, 'publisher: shards are added in order');
     this.#acknowledged[shard] = -1;
     this.#segmentsAwaited.delete(shard);
     if (this.#isBegun) {
@@ -117,6 +141,7 @@ export class Publisher {
 
   #pump(): void {
     while (this.#jobs !== null && this.#jobs.length > 0 && this.#segmentsAwaited.size === 0 && !this.#isHeld) {
+      if (this.#isPaused) return;
       const job = this.#jobs[0];
       if (job.kind === 'changes' && !this.#mayPublish(job.changes)) return;
       // Computed again after every wait: the image may have changed, and the current one is written.
@@ -167,18 +192,18 @@ export class Publisher {
   }
 
   #parts(): DeltaParts {
-    const { image, nodeId, clusterId, shards } = this.#options;
+    const { image, nodeId, clusterId } = this.#options;
     const kraftVersion = this.#options.kraftVersion();
     const kraftVersionChanged = kraftVersion !== this.#sentKraftVersion;
     this.#sentKraftVersion = kraftVersion;
-    return { image: image.committed, nodeId, clusterId, shards, kraftVersion, kraftVersionChanged };
+    return { image: image.committed, nodeId, clusterId, kraftVersion, kraftVersionChanged };
   }
 
   /** Returns whether there are any. */
   #sendSegments(segments: readonly SegmentMessage[]): boolean {
     if (segments.length === 0) return false;
     const number = ++this.#segmentsNumber;
-    for (let shard = 0; shard < this.#options.shards; shard++) {
+    for (let shard = 0; shard < this.#acknowledged.length; shard++) {
       this.#segmentsAwaited.add(shard);
       this.#options.send(shard, { kind: 'segments', number, segments });
     }

@@ -62,7 +62,7 @@ export class AppendQueue {
   private readonly target: AppendTarget;
   private readonly host: ReplicaHost;
   private readonly waiting = new Fifo<Append>();
-  private readonly refusedProducers: RefusedProducers;
+  readonly refusedProducers: RefusedProducers;
   private schemaWait: SchemaWait | undefined;
   private isAway = false;
   private staged: Append[] = [];

@@ -25,6 +25,10 @@ export class DirectoryChoice {
     this.options = options;
   }
 
+  preferredNames(): Iterable<string> {
+    return this.preferred.keys();
+  }
+
   /** The log of that name goes to the directory when it is created. */
   prefer(name: string, directory: number): void {
     this.preferred.delete(name);

@@ -259,7 +259,7 @@ export class FollowedPartition implements FollowedLog {
         partition.copyFailed(error);
         ended('failed');
       } else if (offset === from) ended('ok');
-      else partition.truncated(from, () => ended('ok'));
+      else afterTruncation(partition, from, () => ended('ok'));
     });
   }
 }
@@ -277,4 +277,17 @@ function heardOfLeader(followed: FollowedPartition, highWatermark: number, logSt
   published.end();
   partition.delays?.logChanged();
   if (log.highWatermark > before) partition.watches.tell();
+}
+
+/** Calls `done` when the log may grow again: no recovery point on disk lies beyond its end. */
+function afterTruncation(partition: Partition, fromOffset: number, done: () => void): void {
+  const { log, host } = partition;
+  const fields = { partition: partition.name, from: fromOffset, to: log.logEndOffset };
+  host.logger.info(fields, 'a log was cut to the point where it agrees with its leader');
+  partition.move?.cut();
+  partition.delays?.logCut();
+  const isBelowCheckpoint = partition.published.cut();
+  partition.watches.tell();
+  if (isBelowCheckpoint) host.writeCheckpoints('all', done);
+  else done();
 }

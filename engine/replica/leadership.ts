@@ -57,6 +57,12 @@ export interface AlterPartitionResult {
   readonly partitionEpoch: number;
 }
 
+/** The state between two threads. */
+export interface LeadershipData
+  extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr'> {
+  readonly followers: readonly FollowerState[];
+}
+
 const longAgo = Number.NEGATIVE_INFINITY;
 
 /**
@@ -91,6 +97,19 @@ export class Leadership {
   /** All replicas that may be in the ISR. */
   get maximalIsr(): readonly NodeId[] {
     return this.proposed?.isExpansion === true ? this.proposed.isr : this.isr;
+  }
+
+  /** `shiftMs` is added to all times. */
+  export(shiftMs: number): LeadershipData {
+    assert(this.proposed === null, 'partition: a leader is exported while its ISR changes');
+    const { leaderEpoch, partitionEpoch, epochStartOffset, isr } = this;
+    const followers = Array.from(this.followers.values(), (follower) => shifted(follower, shiftMs));
+    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, followers };
+  }
+
+  import({ followers, ...fields }: LeadershipData, shiftMs: number): void {
+    Object.assign(this, fields);
+    for (const follower of followers) this.followers.set(follower.id, shifted(follower, shiftMs));
   }
 
   /** Takes over a published assignment. False: it is older than what is known. */
@@ -308,6 +327,10 @@ function newFollower(id: NodeId): FollowerState {
     lastCaughtUpMs: longAgo,
     brokerEpoch: -1,
   };
+}
+
+function shifted(follower: FollowerState, byMs: number): FollowerState {
+  return { ...follower, lastFetchMs: follower.lastFetchMs + byMs, lastCaughtUpMs: follower.lastCaughtUpMs + byMs };
 }
 
 function beginEpoch(follower: FollowerState, isNewLeader: boolean, inSyncMs: number, endOffset: number): void {

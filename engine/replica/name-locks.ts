@@ -6,6 +6,10 @@ export class NameLocks {
   /** Names in use, and the operations that wait for them. */
   private readonly waiting = new Map<string, ((release: () => void) => void)[]>();
 
+  locked(): Iterable<string> {
+    return this.waiting.keys();
+  }
+
   /** Calls `task` when the name is free, which may be at once. The task must call `release` once. */
   run(name: string, task: (release: () => void) => void): void {
     const queue = this.waiting.get(name);

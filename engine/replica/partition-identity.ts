@@ -1,4 +1,5 @@
 import type { PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
+import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 
 /** Identifies a partition; nothing of it changes during the object's life. */
 export interface PartitionIdentity {
@@ -8,4 +9,17 @@ export interface PartitionIdentity {
   readonly topicId: TopicId;
   readonly topic: string;
   readonly partition: number;
+}
+
+/** The identity of a live row. */
+export function identityOf({ topics, partitions }: SharedMetadata, row: PartitionRow): PartitionIdentity {
+  const topicRow = partitions.topicRow(row);
+  return {
+    row,
+    topicRow,
+    topicGeneration: partitions.topicGeneration(row),
+    topicId: topics.idOf(topicRow),
+    topic: topics.nameOf(topicRow),
+    partition: partitions.partition(row),
+  };
 }

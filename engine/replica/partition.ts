@@ -123,10 +123,19 @@ export class Partition implements AppendTarget {
 
   /** Nothing waits for it or is under way: its log could be closed and opened again unnoticed. */
   get isIdle(): boolean {
-    if (!this.gate.isOpen || !this.watches.isEmpty || !this.unreplicated.isEmpty) return false;
-    if (this.move !== null || !this.deletions.isEmpty || this.delays?.isIdle === false) return false;
+    if (!this.gate.isOpen || !this.watches.isEmpty || this.hasWaitingRequests) return false;
+    if (this.move !== null || this.delays?.isIdle === false) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.rest.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
+  }
+
+  /** Requests wait for followers. */
+  get hasWaitingRequests(): boolean {
+    return !this.unreplicated.isEmpty || !this.deletions.isEmpty;
+  }
+
+  get hasRefusedProducers(): boolean {
+    return this.queue.refusedProducers.hasAny;
   }
 
   get hasOtherReplicas(): boolean {
@@ -350,7 +359,7 @@ export class Partition implements AppendTarget {
 
   /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
   readFailed(error: Error): number {
-    return this.readFailures.codeOf(error);
+    return this.published.isForgotten ? this.refusal : this.readFailures.codeOf(error);
   }
 
   /** The topic's configuration changed. */
@@ -423,19 +432,6 @@ export class Partition implements AppendTarget {
     this.gate.open();
   }
 
-  /** A follower's log was cut. `done` when it may grow again: no recovery point on disk lies beyond its end. */
-  truncated(fromOffset: number, done: () => void): void {
-    const { log } = this;
-    const fields = { partition: this.name, from: fromOffset, to: log.logEndOffset };
-    this.host.logger.info(fields, 'a log was cut to the point where it agrees with its leader');
-    this.move?.cut();
-    this.delays?.logCut();
-    const isBelowCheckpoint = this.published.cut();
-    this.watches.tell();
-    if (isBelowCheckpoint) this.host.writeCheckpoints('all', done);
-    else done();
-  }
-
   copyFailed(error: Error): void {
     this.host.logger.error({ err: error, partition: this.name }, 'a log could not be cut');
     this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
@@ -457,7 +453,7 @@ export class Partition implements AppendTarget {
     this.wakeWatches();
   }
 
-  /** The topic is gone: its row must not be written any more, because it belongs to the next topic that gets it. */
+  /** The row must not be written any more: it belongs to another shard, or to the next topic that gets it. */
   forget(code: number): void {
     this.published.isForgotten = true;
     this.goOffline(code);

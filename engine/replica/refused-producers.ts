@@ -31,6 +31,11 @@ export class RefusedProducers {
     this.clock = clock;
   }
 
+  get hasAny(): boolean {
+    const nowMs = this.clock.monotonicMs();
+    return this.batches.values().some((batch) => !isForgotten(batch, nowMs));
+  }
+
   /** A batch was refused with `code`. `known`: the producers of the partition's log, null while the log is not open. */
   refused({ bytes, from, length }: Append, code: number, known: ProducerState | null): void {
     if (length < batchHeaderBytes || !isSentAgain(code)) return;

@@ -1,10 +1,9 @@
-import type { DirectoryId, NodeId, PartitionRow, ThreadIndex, TopicRow } from '../base/brands.ts';
+import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
 import { partitionDirectoryName } from '../log/file-names.ts';
 import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
-import { shardOf } from '../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -19,14 +18,15 @@ import { LogMoves } from './log-moves.ts';
 import { LogRetirement } from './log-retirement.ts';
 import { NameLocks } from './name-locks.ts';
 import { Partition } from './partition.ts';
+import { identityOf } from './partition-identity.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
+import { ReplicaHandoff } from './replica-handoff.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
 import { Sleepers } from './sleep/sleepers.ts';
 
 export interface ShardReplicasOptions {
   readonly nodeId: NodeId;
   readonly shard: ThreadIndex;
-  readonly shards: number;
   readonly metadata: SharedMetadata;
   readonly host: ReplicaHost;
   readonly environment: LogEnvironment;
@@ -43,6 +43,8 @@ export interface Followers {
   /** `leader` -1: there is none now. Called again when the leader, its epoch or the ISR changed. */
   follow(partition: Partition, leader: NodeId, isInIsr: boolean): void;
   remove(row: PartitionRow): void;
+  /** Whether the replica keeps committed records that its leader lacks. */
+  refusesTruncation?(row: PartitionRow): boolean;
 }
 
 /** In place of the time of the last use: only other replicas have needed the partition, which keeps it open no longer. */
@@ -65,6 +67,7 @@ export class ShardReplicas implements PartitionSource {
   private readonly retirement: LogRetirement;
   readonly choice: DirectoryChoice;
   readonly moves: LogMoves;
+  readonly handoff: ReplicaHandoff;
   private readonly opener: PartitionLogOpener;
   private readonly damaged: DamagedLogs;
   /** Dropped partitions whose logs are being closed, and callbacks for when the last of them is. */
@@ -95,6 +98,7 @@ export class ShardReplicas implements PartitionSource {
       isCurrent: (partition) => this.partitions.get(partition.identity.row) === partition,
       isAssigned: (row, directory) => !host.moves.areDirectoriesAssigned() || this.choice.assigned(row) === directory,
     });
+    this.handoff = new ReplicaHandoff(this, options, { partitions: this.partitions, closedHere: this.closedHere });
     this.sleepers = options.sleep && new Sleepers(this, options, options.sleep);
   }
 
@@ -107,7 +111,7 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /** Partitions that have an object now. */
-  live(): IterableIterator<Partition> {
+  live(): MapIterator<Partition> {
     return this.partitions.values();
   }
 
@@ -167,7 +171,7 @@ export class ShardReplicas implements PartitionSource {
     }
     const topicRow = partitions.topicRow(row);
     if (!partitions.isLive(row) || !topics.isLive(topicRow)) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return this.make(row, topicRow, topicGeneration);
+    return this.owns(row) ? this.make(row) : errorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   append(row: PartitionRow, topicGeneration: number, append: Append): void {
@@ -179,9 +183,8 @@ export class ShardReplicas implements PartitionSource {
 
   /** Whether the row belongs to this shard. */
   owns(row: PartitionRow): boolean {
-    const { topics, partitions } = this.options.metadata;
-    const nameHash = topics.nameHashOf(partitions.topicRow(row));
-    return shardOf(nameHash, partitions.partition(row), this.options.shards) === this.options.shard;
+    const { placement } = this.options.metadata;
+    return placement.isServedBy(placement.slotOfRow(row), this.options.shard);
   }
 
   /**
@@ -410,17 +413,9 @@ export class ShardReplicas implements PartitionSource {
     });
   }
 
-  private make(row: PartitionRow, topicRow: TopicRow, topicGeneration: number): Partition {
+  private make(row: PartitionRow): Partition {
     const { metadata, host } = this.options;
-    const identity = {
-      row,
-      topicRow,
-      topicGeneration,
-      topicId: metadata.topics.idOf(topicRow),
-      topic: metadata.topics.nameOf(topicRow),
-      partition: metadata.partitions.partition(row),
-    };
-    const partition = new Partition(identity, host, metadata.runtime);
+    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime);
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));

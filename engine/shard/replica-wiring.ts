@@ -38,7 +38,6 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
   return new ShardReplicas({
     nodeId: start.nodeId,
     shard: self,
-    shards: start.shards,
     metadata,
     environment: {
       clock,

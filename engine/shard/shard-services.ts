@@ -5,10 +5,12 @@ import type { FetchSessionCache } from '../broker/fetch-sessions.ts';
 import type { GroupAnswer } from '../broker/group-questions.ts';
 import { LongAnswers } from '../broker/long-answers.ts';
 import { LostClients } from '../broker/lost-clients.ts';
+import type { ProducePort } from '../broker/ports.ts';
 import { ProducerIds } from '../broker/producer-ids.ts';
 import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { ShareServices } from '../broker/share/share-services.ts';
+import type { TrafficSample } from '../broker/traffic-sample.ts';
 import type { MarkerQuestion, TransactionAnswer } from '../broker/transaction-questions.ts';
 import type { WatchServices } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
@@ -24,7 +26,6 @@ import { createInternalTopic, createTopicsAs, createTopicsFor } from './controll
 import type { FetchRouter } from './fetch/fetch-router.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
 import type { Questions } from './partitions/questions.ts';
-import type { ProduceRouter } from './produce/produce-router.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
@@ -37,7 +38,8 @@ export interface ServiceParts {
   readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
   readonly config: ShardConfig;
-  readonly produce: ProduceRouter;
+  readonly produce: ProducePort;
+  readonly trafficSample: TrafficSample;
   readonly fetch: FetchRouter;
   readonly fetchSessions: FetchSessionCache;
   readonly shares: ShareServices;
@@ -68,6 +70,8 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     nodeId,
     shard: parts.shard,
     shards,
+    placement: metadata.placement,
+    trafficSample: parts.trafficSample,
     clock: environment.clock,
     random: environment.random,
     logger,

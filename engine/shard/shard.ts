@@ -33,6 +33,9 @@ import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
 import { countGroups, createGroupMachines, type GroupMachines } from './groups/group-machines.ts';
 import { ShardTopics } from './groups/shard-topics.ts';
+import type { BarrierQuestion } from './handoff/handoff-messages.ts';
+import { PlacedProduce } from './handoff/placed-produce.ts';
+import { ShardHandoffs } from './handoff/shard-handoffs.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
@@ -67,7 +70,8 @@ type Question =
   | TransactionQuestion
   | MarkerQuestion
   | ShareStateQuestion
-  | ShareQuestion;
+  | ShareQuestion
+  | BarrierQuestion;
 
 /** One shard: connections, partitions, and its end of the rings, in the rhythm of its turns. */
 export class Shard {
@@ -85,7 +89,9 @@ export class Shard {
   private readonly heapBudget: HeapBudget;
   private readonly waiters: Waiters;
   readonly connections: Connections;
-  private readonly produce: ProduceRouter;
+  private readonly produceRouter: ProduceRouter;
+  private readonly produce: PlacedProduce;
+  readonly handoffs: ShardHandoffs;
   private readonly fetch: FetchRouter;
   readonly upkeep: PartitionUpkeep;
   readonly cleaner: LogCleaner;
@@ -134,7 +140,14 @@ export class Shard {
     this.replicas = this.createReplicas();
     const { clock, logger, defer, stepsPerSlice } = environment;
     this.slices = new Slices({ clock, defer, mostSteps: stepsPerSlice });
-    this.upkeep = new PartitionUpkeep(this.replicas, this.config, clock, logger, start.shards, this.slices);
+    this.upkeep = new PartitionUpkeep(
+      this.replicas,
+      this.config,
+      clock,
+      logger,
+      this.metadata.placement.homeShards,
+      this.slices,
+    );
     const { replicas, config, slices } = this;
     this.tier = environment.tier?.({ replicas, config, slices, clock, logger, cluster: () => this.cluster });
     this.cleaner = this.createCleaner();
@@ -152,16 +165,11 @@ export class Shard {
     this.waiters = waiters;
     const ingress = new ShardIngress(this.mesh.arena, memory.mesh.self, budget, this.metrics, waiters);
     const fetchMemory = new ShardFetchMemory(this.mesh.arena, memory.mesh.self, budget, this.shortage, waiters);
-    this.produce = new ProduceRouter(this.mesh, this.replicas, waiters);
-    this.fetch = new FetchRouter(
-      this.mesh,
-      this.replicas,
-      fetchMemory,
-      environment.clock,
-      this.metadata.runtime,
-      waiters,
-    );
-    const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / start.shards);
+    this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
+    const { placement } = this.metadata;
+    this.produce = new PlacedProduce(this.produceRouter, placement, clock);
+    this.fetch = new FetchRouter(this.mesh, replicas, fetchMemory, clock, this.metadata, waiters);
+    const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / placement.homeShards);
     const { self } = memory.mesh;
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
@@ -169,6 +177,7 @@ export class Shard {
     this.forwarder = new Forwarder(this.mesh, start.shards);
     this.watch = new ShardWatch(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
+    this.handoffs = this.createHandoffs();
     this.connections = this.createConnections(ingress, requestTurn);
     this.turn = this.createTurn(requestTurn);
     this.turn.request();
@@ -198,7 +207,7 @@ export class Shard {
   renewLink(description: LinkDescription): void {
     const dead = this.mesh.renew(description);
     if (dead === undefined) return;
-    this.produce.failPeer(dead);
+    this.produceRouter.failPeer(dead);
     this.fetch.failPeer(dead);
     this.questions.failPeer(description.thread);
     this.turn.request();
@@ -360,6 +369,18 @@ export class Shard {
     return new ShardShares({ ...parts, states: this.shareState.client, logIn, cluster: () => this.cluster });
   }
 
+  private createHandoffs(): ShardHandoffs {
+    const { replicas, questions, transactions } = this;
+    return new ShardHandoffs({
+      ...{ self: this.mesh.self, nodeId: this.start.nodeId, clock: this.environment.clock, replicas, questions },
+      isShared: (row) => this.shares.has(row),
+      answerHere: (question, answer) =>
+        question.kind === 'markers'
+          ? transactions.answer(question, answer)
+          : answerPartitionQuestion(replicas, question, answer),
+    });
+  }
+
   private createShareState(): ShardShareState {
     const { start, environment, metrics } = this;
     return new ShardShareState({
@@ -421,6 +442,7 @@ export class Shard {
       produce,
       fetch,
       fetchSessions,
+      trafficSample: this.handoffs.sample,
       metrics,
       questions,
       forwarder,
@@ -481,14 +503,14 @@ export class Shard {
 
   private answer(question: Question | WatchQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
     if (question.kind === 'watch') return this.watch.answer(question, answer);
-    if (question.kind === 'calls') return answerCallQuestion(this.replicas, question, answer);
+    if (question.kind === 'calls')
+      return answerCallQuestion(this.replicas, question, answer, this.environment.sharedMs);
     if (question.kind === 'groups') return this.groups.ask(question, answer);
     if (question.kind === 'share') return this.shares.answer(question, answer);
     if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);
-    if (question.kind === 'transactions' || question.kind === 'markers') {
-      return this.transactions.answer(question, answer);
-    }
-    answerPartitionQuestion(this.replicas, question, answer);
+    if (question.kind === 'transactions') return this.transactions.answer(question, answer);
+    if (question.kind === 'barrier') this.produceRouter.whenSent(() => answer(true));
+    else this.handoffs.questions.answer(question, answer);
     return undefined;
   }
 }

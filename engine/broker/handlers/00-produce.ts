@@ -2,7 +2,6 @@ import { added, nothingAdded } from '../../base/added.ts';
 import type { TopicRow } from '../../base/brands.ts';
 import { compressionCodec } from '../../base/codec.ts';
 import type { ProduceDetail } from '../../base/produce-entry.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -183,7 +182,7 @@ class ServedProduce extends ProduceCall {
       result.errorCode = whyNotLed(services, row);
     } else {
       result.row = row;
-      const shard = shardOf(topics.nameHashOf(topicRow), view.partition, services.shards);
+      const shard = services.placement.shardOf(topics.nameHashOf(topicRow), view.partition);
       const length = Math.max(view.recordsBytes, 0);
       result.topicRow = topicRow;
       result.topicGeneration = topics.generationOf(topicRow);

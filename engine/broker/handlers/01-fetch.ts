@@ -1,7 +1,6 @@
 import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
 import { partitionKey } from '../../base/partition-key.ts';
 import type { Releases, Sendable } from '../../base/transport.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -180,7 +179,7 @@ function targetOf(
     (!reader.onlyOfLeaders && partitions.replicas(row).includes(services.nodeId));
   if (!mayServe) return whyNotLed(services, row, partition.currentLeaderEpoch);
   const target = new FetchTarget(
-    shardOf(topics.nameHashOf(topicRow), partition.partition, services.shards),
+    services.placement.shardOf(topics.nameHashOf(topicRow), partition.partition),
     row,
     topics.generationOf(topicRow),
     partition.currentLeaderEpoch,

@@ -1,5 +1,5 @@
 import { isTooLongForFuture } from '../../base/directory-names.ts';
-import { shardOf, topicNameHashOfString } from '../../metadata/columns/placement.ts';
+import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/alter-replica-log-dirs-request.js';
 import type { AlterReplicaLogDirsResponse } from '../../protocol/generated/alter-replica-log-dirs-response.js';
@@ -41,7 +41,7 @@ export function handleAlterReplicaLogDirs(
       // This reserves its place in the answer.
       codes.set(partition, 0);
       items.push({
-        owner: shardOf(hash, partition, services.shards),
+        owner: services.placement.shardOf(hash, partition),
         item: { topic, partition, directory },
         // It is not known whether a shard that died had begun the move.
         answered: (answer) => codes.set(partition, answer?.errorCode ?? REQUEST_TIMED_OUT),

@@ -16,7 +16,8 @@ export function openSession(
   services: BrokerServices,
   opened: (session: MemberSession | null) => void,
 ): void {
-  const { shares, shards, shard } = services;
+  const { shares, shard } = services;
+  const shards = services.placement.runningShards;
   const session = shares.sessions.open(groupId, memberId, sessionsOf(peer, services));
   let count = shares.sessions.size;
   let left = shards;

@@ -33,7 +33,7 @@ export function topicNameHashOfString(name: string): number {
   return finish(hash, rest, length);
 }
 
-/** The shard that owns a partition: fixed while the process runs. */
+/** The home shard of a partition, which owns it unless it has been handed off (`ShardPlacement`). */
 export function shardOf(nameHash: number, partition: number, shardCount: number): ThreadIndex {
   return ((nameHash >>> 0) + partition) % shardCount;
 }

@@ -10,12 +10,14 @@ import { appendRun, forEachRow } from './partition-rows.ts';
 import { PartitionRuntime, PartitionRuntimeRows } from './partition-runtime.ts';
 import { PartitionTable } from './partition-table.ts';
 import { PartitionTableWriter } from './partition-writer.ts';
+import { ShardPlacement } from './shard-placement.ts';
 import { createHeads, TopicDirectory } from './topic-directory.ts';
 import { TopicDirectoryWriter, type TopicRowState } from './topic-writer.ts';
 
 /** All shared columns, in a form that postMessage and workerData carry. */
 export interface MetadataDescription {
   readonly heads: SharedArrayBuffer;
+  readonly placement: SharedArrayBuffer;
   readonly topics: TableDescription;
   readonly partitions: TableDescription;
   readonly runtime: TableDescription;
@@ -41,12 +43,14 @@ export class SharedMetadata {
   readonly partitions: PartitionTable;
   readonly runtime: PartitionRuntime;
   readonly bytes: SharedBytes;
+  readonly placement: ShardPlacement;
 
   constructor(description: MetadataDescription) {
     this.bytes = new SharedBytes(description.bytes);
     this.topics = new TopicDirectory(description.topics, description.heads, this.bytes);
     this.partitions = new PartitionTable(description.partitions, description.heads, this.bytes);
     this.runtime = new PartitionRuntime(description.runtime);
+    this.placement = new ShardPlacement(description.placement, this.topics, this.partitions);
   }
 
   /** Acknowledge it afterwards. A segment that came with the description already is no error. */
@@ -65,13 +69,15 @@ export class SharedMetadataWriter {
   readonly topics: TopicDirectoryWriter;
   readonly partitions: PartitionTableWriter;
   readonly bytes: SharedBytesWriter;
+  readonly placement: ShardPlacement;
+  private readonly placementBuffer: SharedArrayBuffer;
   private readonly runtimeRows: PartitionRuntimeRows;
   private readonly heads: SharedArrayBuffer;
   private newSegments: SegmentMessage[] = [];
   private hasReaders = false;
   private reserving = false;
 
-  constructor(sizes: MetadataSizes = tableLimits) {
+  constructor(sizes: MetadataSizes = tableLimits, homeShards = 1) {
     const table: TableDescription = { rowWords, rowsPerSegment: sizes.rowsPerSegment, segments: [] };
     const note = (name: SegmentMessage['table']) => (index: number, buffer: SharedArrayBuffer) => {
       assert(!this.hasReaders || this.reserving, 'shared metadata: written without having been reserved');
@@ -82,6 +88,8 @@ export class SharedMetadataWriter {
     this.topics = new TopicDirectoryWriter(table, this.heads, this.bytes, note('topics'));
     this.partitions = new PartitionTableWriter(table, this.heads, this.bytes, note('partitions'));
     this.runtimeRows = new PartitionRuntimeRows({ ...table, rowWords: runtimeRowWords }, note('runtime'));
+    this.placementBuffer = ShardPlacement.allocate(homeShards);
+    this.placement = new ShardPlacement(this.placementBuffer, this.topics, this.partitions);
     this.reserve(new MetadataNeeds());
   }
 
@@ -90,6 +98,7 @@ export class SharedMetadataWriter {
     this.hasReaders = true;
     return {
       heads: this.heads,
+      placement: this.placementBuffer,
       topics: this.topics.describe(),
       partitions: this.partitions.describe(),
       runtime: this.runtimeRows.describe(),

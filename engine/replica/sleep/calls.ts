@@ -3,6 +3,7 @@ import { sleepLimits } from '../../base/partition-limits.ts';
 import type { Call, CallCursor, CalledPartition, CallPage } from '../../protocol/wake-calls.ts';
 
 interface Entry extends Call {
+  readonly row: PartitionRow;
   readonly replicas: readonly NodeId[];
 }
 
@@ -33,7 +34,7 @@ export class Calls {
     const known = this.wanted.get(row)?.replicas;
     if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
     this.dismiss(row);
-    const entry = { topicId, partition, replicas, isWanted: true };
+    const entry = { row, topicId, partition, replicas, isWanted: true };
     this.wanted.set(row, entry);
     this.entries.push(entry);
     for (const waiter of [...this.waiters]) {
@@ -50,6 +51,16 @@ export class Calls {
     if (this.entries.length <= 2 * this.wanted.size + sleepLimits.outdatedCalls) return;
     this.entries = [...this.wanted.values()];
     this.edition = (this.edition % 0x7fffffff) + 1;
+  }
+
+  /**
+   * Another shard speaks for these partitions from now on, so no follower may read what this one said about them. All
+   * waits end, because they may not include that shard.
+   */
+  release(rows: ReadonlySet<PartitionRow>): void {
+    for (const row of rows) this.wanted.delete(row);
+    this.entries = this.entries.map((entry) => (rows.has(entry.row) ? { ...entry, replicas: [] } : entry));
+    for (const waiter of [...this.waiters]) if (this.waiters.delete(waiter)) waiter.moved();
   }
 
   /** Calls `moved` once, when the follower has something to read, which may be at once. The result ends the wait. */

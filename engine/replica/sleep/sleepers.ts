@@ -25,7 +25,7 @@ export class Sleepers implements RestKeeper {
   /** When each broker last asked for calls. */
   private readonly heardMs = new Map<NodeId, number>();
   /** No partition that was closed has had a transaction's marker since then, on the clock that all threads share. */
-  private lastMarkerMs = 0;
+  lastMarkerMs = 0;
   private isLooking = false;
 
   constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
@@ -75,6 +75,17 @@ export class Sleepers implements RestKeeper {
     this.calls.dismiss(row);
     this.blank.forget(row);
     this.followers.forget(row);
+  }
+
+  /** The ISR of a partition that is not open is being changed. */
+  isJoining(row: PartitionRow): boolean {
+    return this.blank.leadershipOf(row) !== null;
+  }
+
+  /** Another shard calls and fetches for these partitions from now on. */
+  released(rows: readonly PartitionRow[]): void {
+    this.calls.release(new Set(rows));
+    for (const row of rows) this.followers.forget(row);
   }
 
   roused(partition: Partition): void {

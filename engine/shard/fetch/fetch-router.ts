@@ -6,9 +6,13 @@ import { type FetchReader, readsToLogEnd } from '../../base/fetch-reader.ts';
 import { FreshMap } from '../../base/fresh-map.ts';
 import { limits } from '../../base/limits.ts';
 import { Roster } from '../../base/roster.ts';
+import { handoffLimits } from '../../base/shard-limits.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import type { FetchCall, FetchPort, FetchTarget, StartedFetch } from '../../broker/ports.ts';
 import type { PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
+import type { ShardPlacement } from '../../metadata/columns/shard-placement.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../../protocol/errors.ts';
 import { abortedBytes, readAborted } from '../../replica/aborted-list.ts';
 import { FetchGroup, lentChunk, type PartitionSource } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
@@ -41,6 +45,7 @@ export class FetchRouter implements FetchPort {
   private readonly memory: ShardFetchMemory;
   private readonly clock: Clock;
   private readonly runtime: PartitionRuntime;
+  private readonly placement: ShardPlacement;
   private readonly calls = new Roster<RoutedFetch>();
   /** Parts of other threads, by number. */
   private readonly remoteParts = new FreshMap<number, { readonly call: RoutedFetch; readonly part: FetchPart }>();
@@ -53,12 +58,13 @@ export class FetchRouter implements FetchPort {
     source: PartitionSource,
     memory: ShardFetchMemory,
     clock: Clock,
-    runtime: PartitionRuntime,
+    { runtime, placement }: SharedMetadata,
     waiters: Waiters,
   ) {
     this.mesh = mesh;
     this.waiters = waiters;
     this.runtime = runtime;
+    this.placement = placement;
     this.source = source;
     this.memory = memory;
     this.clock = clock;
@@ -68,20 +74,29 @@ export class FetchRouter implements FetchPort {
   }
 
   start(call: FetchCall, resume: () => void): StartedFetch | false {
-    const parts = this.divide(call);
-    if (parts === undefined) {
+    const routed = this.begin(call, false);
+    if (routed === undefined) {
       this.waiters.add(resume);
       return false;
     }
+    const hurry = (): void => this.perform(routed, routed.hurry());
+    return { cancel: () => this.perform(routed, routed.cancel()), hurry };
+  }
+
+  /** Undefined: a credit or memory is missing. */
+  private begin(call: FetchCall, isHurried: boolean): RoutedFetch | undefined {
+    const parts = this.divide(call);
+    if (parts === undefined) return undefined;
     const routed = new RoutedFetch(call, parts);
+    routed.placementVersion = this.placement.version;
+    if (isHurried) routed.hurry();
     this.calls.add(routed);
     for (const part of parts) if (part.link !== undefined) this.remoteParts.set(part.number, { call: routed, part });
     this.perform(
       routed,
       routed.begin((target) => this.hasRecords(target, call.reader)),
     );
-    const hurry = (): void => this.perform(routed, routed.hurry());
-    return { cancel: () => this.perform(routed, routed.cancel()), hurry };
+    return routed;
   }
 
   /** Fetches that this thread leads, and parts of fetches that other threads lead. */
@@ -196,7 +211,31 @@ export class FetchRouter implements FetchPort {
       });
       if (part.list !== noChunk) arena.release(part.list, self);
     }
-    call.done();
+    if (this.placement.version === 0 || !this.hasMetHandoff(fetch)) {
+      call.done();
+      return;
+    }
+    for (const target of call.targets) target.reset();
+    this.repeat(call);
+  }
+
+  /** Whether a shard may have refused a partition only because it is another shard's by now. */
+  private hasMetHandoff({ call, isCancelled, placementVersion }: RoutedFetch): boolean {
+    const { placement } = this;
+    const hasMoved = ({ row, shard }: FetchTarget): boolean =>
+      placement.settledOwnerOf(placement.slotOfRow(row)) !== shard || placement.version !== placementVersion;
+    return (
+      !isCancelled && call.targets.some((each) => each.errorCode === errorCode.NOT_LEADER_OR_FOLLOWER && hasMoved(each))
+    );
+  }
+
+  /** Asks the present owners. The fetch has waited already, so it does not wait again. */
+  private repeat(call: FetchCall): void {
+    const { placement } = this;
+    this.clock.schedule(handoffLimits.retryMs, () => {
+      for (const target of call.targets) target.shard = placement.ownerOf(placement.slotOfRow(target.row));
+      if (this.begin(call, true) === undefined) this.repeat(call);
+    });
   }
 
   private takeResult(part: FetchPart, target: FetchTarget, at: number): void {

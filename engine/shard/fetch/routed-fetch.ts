@@ -78,7 +78,9 @@ export class RoutedFetch implements Listed {
   /** Sizes are asked for to deal budgets, or before that, to see whether there is enough to read. */
   private isWeighing = false;
   private timedOut = false;
-  private isCancelled = false;
+  isCancelled = false;
+  /** The router's: `ShardPlacement.version` before the owners were asked. */
+  placementVersion = 0;
   private isStarved = false;
 
   constructor(call: FetchCall, parts: readonly FetchPart[]) {

@@ -86,9 +86,10 @@ export function answerCallQuestion(
   { sleepers }: ShardReplicas,
   { step, follower, cursor }: CallQuestion,
   answer: (answer: unknown) => void,
+  sharedMs: () => number,
 ): (() => void) | undefined {
   if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => answer(true));
-  answer(sleepers?.calls.read(follower, cursor));
+  answer(sleepers && { ...sleepers.calls.read(follower, cursor), readAtMs: sharedMs() });
   return undefined;
 }
 

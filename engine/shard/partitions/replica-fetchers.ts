@@ -119,6 +119,10 @@ export class ReplicaFetchers implements Followers {
     for (const key of before) if (!this.kept.has(key)) this.poke(key);
   }
 
+  refusesTruncation(row: PartitionRow): boolean {
+    return this.following.get(row)?.log.hasRefusedTruncation === true;
+  }
+
   remove(row: PartitionRow): void {
     const known = this.following.get(row);
     if (known === undefined) return;

@@ -100,6 +100,12 @@ export class ProduceRouter implements ProducePort, ResultSender {
     return true;
   }
 
+  /** Calls `sent` when every request that was started is in the rings, which may be at once. */
+  whenSent(sent: () => void): void {
+    if (this.inPieces === undefined) sent();
+    else this.waiters.add(() => this.whenSent(sent));
+  }
+
   /**
    * Fails every entry that is outstanding at a thread that died. Whether it was written is unknown; sequence numbers
    * make a retry safe.

@@ -1,5 +1,4 @@
 import type { NodeId, ThreadIndex } from '../../base/brands.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
@@ -20,7 +19,6 @@ export interface ShareStateQuestion extends MachineQuestion<readonly StateStep[]
 
 export interface LocalCoordinatorsOptions {
   readonly nodeId: NodeId;
-  readonly shards: number;
   readonly metadata: SharedMetadata;
   ask(owner: ThreadIndex, question: ShareStateQuestion, answered: (answer: unknown) => void): void;
 }
@@ -45,7 +43,7 @@ export class LocalCoordinators {
 
   /** One result for each step, in order. `done` may be called at once. */
   serve(steps: readonly StateStep[], done: (results: readonly StateResult[]) => void): void {
-    const { metadata, shards, nodeId, ask } = this.options;
+    const { metadata, nodeId, ask } = this.options;
     const { topics, partitions } = metadata;
     const results = new Array<StateResult>(steps.length).fill(elsewhere);
     const topicRow = topics.findByNameString(shareStateTopic);
@@ -58,7 +56,7 @@ export class LocalCoordinators {
     for (const [partition, indexes] of byPartition) {
       const row = topics.partitionRow(topicRow, partition);
       if (partitions.leader(row) !== nodeId) continue;
-      const owner = shardOf(topics.nameHashOf(topicRow), partition, shards);
+      const owner = metadata.placement.shardOf(topics.nameHashOf(topicRow), partition);
       const topicGeneration = topics.generationOf(topicRow);
       for (let from = 0; from < indexes.length; from += stepsPerQuestion) {
         const some = indexes.slice(from, from + stepsPerQuestion);

@@ -44,13 +44,13 @@ export class ShardShareState {
     this.options = options;
     const { machines, start, environment, logIn, questions, cluster } = options;
     const { clock, defer, connect, softwareVersion = 'unknown' } = environment;
-    const { nodeId, shards } = start;
+    const { nodeId } = start;
     const listener = machines.config.fixed.interBrokerListenerName;
     const calls = connect && new BrokerCalls({ nodeId, softwareVersion, clock, connect, logIn, listener, cluster });
     this.calls = calls;
     this.machines = this.createMachines();
     const local = new LocalCoordinators({
-      ...{ nodeId, shards, metadata: machines.replicas.metadata },
+      ...{ nodeId, metadata: machines.replicas.metadata },
       ask: (owner, question, answered) => questions().ask(owner, question, answered),
     });
     this.client = new StateClient({

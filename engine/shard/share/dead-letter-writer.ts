@@ -3,7 +3,6 @@ import { type Checksum, type Compression, compressionCodec } from '../../base/co
 import type { Logger } from '../../base/logger.ts';
 import { ProduceCall, type ProducePort } from '../../broker/ports.ts';
 import type { InternalTopic } from '../../broker/services.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { isTrue, trim } from '../../metadata/config/types.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
@@ -29,7 +28,6 @@ export type LettersWritten = (problem: string | null, isTooLarge?: boolean) => v
 
 export interface DeadLetterOptions {
   readonly nodeId: number;
-  readonly shards: number;
   readonly clock: Clock;
   readonly checksum: Checksum;
   readonly compression: Compression;
@@ -158,14 +156,14 @@ export class DeadLetterWriter {
   }
 
   private produce(topicRow: number, partition: number, batch: Uint8Array, done: (code: number) => void): void {
-    const { metadata, nodeId, shards, produce, calls } = this.options;
+    const { metadata, nodeId, produce, calls } = this.options;
     const { topics, partitions } = metadata;
     const row = topics.partitionRow(topicRow, partition);
     const leader = row < 0 ? -1 : partitions.leader(row);
     if (leader === nodeId) {
       const call = new OneBatch(batch, done);
       call.add(
-        shardOf(topics.nameHashOf(topicRow), partition, shards),
+        metadata.placement.shardOf(topics.nameHashOf(topicRow), partition),
         row,
         topics.generationOf(topicRow),
         0,

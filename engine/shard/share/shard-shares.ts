@@ -109,6 +109,11 @@ export class ShardShares {
     return undefined;
   }
 
+  /** Whether a share group has state for the partition here. */
+  has(row: number): boolean {
+    return this.groups.values().some((shares) => shares.has(row));
+  }
+
   tick(): void {
     if (this.groups.size === 0) return;
     const nowMs = this.clock.monotonicMs();
@@ -212,7 +217,7 @@ function deadLetterWriter(options: ShardSharesOptions, calls: BrokerCalls | unde
   const { clock, checksum, compression, decodeOverrides } = environment;
   const { metadata } = replicas;
   return new DeadLetterWriter({
-    ...{ nodeId: start.nodeId, shards: start.shards, clock, checksum, metadata, config, produce, calls },
+    ...{ nodeId: start.nodeId, clock, checksum, metadata, config, produce, calls },
     compression,
     logger: environment.clientLog,
     overridesOf: (topicRow) => decodeOverrides(metadata.topics.configOf(topicRow)),

@@ -2,7 +2,6 @@ import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits } from '../../base/limits.ts';
 import type { MarkerItem, MarkerQuestion } from '../../broker/transaction-questions.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/write-txn-markers-request.js';
@@ -14,7 +13,6 @@ import type { MessageSource } from '../topic-machines/machine-kind.ts';
 
 export interface MarkerWriterOptions {
   readonly nodeId: NodeId;
-  readonly shards: number;
   readonly clock: Clock;
   /** Runs an action after the events that are waiting now. A timer would take a millisecond. */
   readonly defer: (run: () => void) => void;
@@ -151,7 +149,7 @@ export class MarkerWriter {
   }
 
   private itemOf({ end, topic, partition }: Missing): { readonly owner: ThreadIndex; readonly item: MarkerItem } {
-    const { topics } = this.options.metadata;
+    const { topics, placement } = this.options.metadata;
     const topicRow = topics.findByNameString(topic);
     const { producerId, epoch, isCommit, transactionVersion } = end.markers;
     const item: MarkerItem = {
@@ -163,7 +161,7 @@ export class MarkerWriter {
       coordinatorEpoch: end.source.leaderEpoch,
       transactionVersion,
     };
-    return { owner: shardOf(topics.nameHashOf(topicRow), partition, this.options.shards), item };
+    return { owner: placement.shardOf(topics.nameHashOf(topicRow), partition), item };
   }
 
   private sendTo(leader: NodeId, markers: readonly Missing[]): void {

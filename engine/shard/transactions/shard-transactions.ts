@@ -39,7 +39,7 @@ export class ShardTransactions {
   constructor(options: ShardTransactionsOptions) {
     const { machines, start, environment, metadata, listener, logIn, groups, questions, cluster } = options;
     const { clock, defer, checksum, connect, sharedMs, softwareVersion = 'unknown' } = environment;
-    const { nodeId, shards } = start;
+    const { nodeId } = start;
     this.calls =
       connect === undefined
         ? undefined
@@ -51,7 +51,7 @@ export class ShardTransactions {
     ): void => {
       questions().ask(owner, question, (codes) => answered(codes as readonly number[] | undefined));
     };
-    this.markers = new MarkerWriter({ nodeId, shards, clock, defer, metadata, calls: this.calls, ask });
+    this.markers = new MarkerWriter({ nodeId, clock, defer, metadata, calls: this.calls, ask });
     this.machines = createTransactionMachines({ ...machines, markers: this.markers, cluster });
     this.appender = new MarkerAppender({
       replicas: machines.replicas,
@@ -66,7 +66,6 @@ export class ShardTransactions {
       logger: machines.logger,
       search: new TransactionSearch({
         nodeId,
-        shards,
         metadata,
         calls: this.calls,
         ask: (owner, question, answered) => {

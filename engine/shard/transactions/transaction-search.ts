@@ -4,7 +4,6 @@ import {
   type TransactionQuestion,
   transactionTopic,
 } from '../../broker/transaction-questions.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import * as describeRequests from '../../protocol/generated/describe-transactions-request.js';
 import {
@@ -24,7 +23,6 @@ export type CoordinatedPartitions = ReadonlyMap<bigint, ReadonlySet<string>>;
 
 export interface TransactionSearchOptions {
   readonly nodeId: NodeId;
-  readonly shards: number;
   readonly metadata: SharedMetadata;
   /** Undefined if the node has no other brokers. */
   readonly calls: BrokerCalls | undefined;
@@ -105,14 +103,14 @@ export class TransactionSearch {
     found: Map<bigint, Set<string>>,
     done: Done,
   ): void {
-    const { metadata, shards, ask } = this.options;
+    const { metadata, ask } = this.options;
     const { topics } = metadata;
     const topicRow = topics.findByNameString(transactionTopic);
     if (topicRow < 0) {
       done(false);
       return;
     }
-    const owner = shardOf(topics.nameHashOf(topicRow), partition, shards);
+    const owner = metadata.placement.shardOf(topics.nameHashOf(topicRow), partition);
     const of = { kind: 'transactions', row, topicGeneration: topics.generationOf(topicRow) } as const;
     const list = { api: 'listTransactions', states: [], producerIds, longerThanMs: -1 } as const;
     ask(owner, { ...of, call: list }, (answer) => {

@@ -1,7 +1,6 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import { repeat } from '../../base/repeat.ts';
 import { type PartitionRuntime, unknownSize } from '../../metadata/columns/partition-runtime.ts';
-import { shardOf } from '../../metadata/columns/placement.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type ReadPosition, type Unread, unreadTime } from '../../protocol/unread-times.ts';
@@ -24,8 +23,7 @@ const readsAtOnce = 8;
 /** Sends each position to the shard that owns its partition. The answers have the order of the positions. */
 export function askOwnersOf(
   positions: readonly ReadPosition[],
-  { topics }: SharedMetadata,
-  shards: number,
+  { topics, placement }: SharedMetadata,
   ask: (owner: ThreadIndex, positions: ReadPosition[], answered: (answers: unknown) => void) => void,
   answered: Answered,
 ): void {
@@ -34,7 +32,7 @@ export function askOwnersOf(
     const { topic, partition } = positions[index]!;
     const topicRow = topics.findByNameString(topic);
     const isKnown = topicRow >= 0 && topics.partitionRow(topicRow, partition) >= 0;
-    return isKnown ? shardOf(topics.nameHashOf(topicRow), partition, shards) : -1;
+    return isKnown ? placement.shardOf(topics.nameHashOf(topicRow), partition) : -1;
   });
   byOwner.delete(-1);
   let left = byOwner.size;

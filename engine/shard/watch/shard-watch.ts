@@ -84,7 +84,10 @@ export class ShardWatch implements WatchServices {
   }
 
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
-    const shards: (ShardLoad | null)[] = Array.from({ length: this.start.shards }, () => null);
+    const shards: (ShardLoad | null)[] = Array.from(
+      { length: this.shard.metadata.placement.runningShards },
+      () => null,
+    );
     let left = shards.length;
     for (const shard of shards.keys()) {
       this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
@@ -100,11 +103,10 @@ export class ShardWatch implements WatchServices {
   }
 
   unreadHere(positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void {
-    const { start } = this;
     const { metadata } = this.shard;
     const ask = (owner: ThreadIndex, own: ReadPosition[], done: (answers: unknown) => void): void =>
       this.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done);
-    askOwnersOf(positions, metadata, start.shards, ask, answered);
+    askOwnersOf(positions, metadata, ask, answered);
   }
 
   answer(question: WatchQuestion, answer: (answer: unknown) => void): undefined {
@@ -161,7 +163,7 @@ export class ShardWatch implements WatchServices {
       slices,
       mostPositions: Math.min(
         this.shard.config.number('millrace.metrics.lag.offsets.max'),
-        positionsOfNode / start.shards,
+        positionsOfNode / this.shard.metadata.placement.homeShards,
       ),
       groups: () => watchedGroups(this.shard.groups, this.shard.shareState, topics),
       leaderOf: ({ topic, partition }) => {
@@ -183,7 +185,7 @@ export class ShardWatch implements WatchServices {
     return new ClientTelemetry({
       ...{ clock, random, checksum, compression, pushed },
       mostBytes: config.number('telemetry.max.bytes'),
-      bytesPerSecond: pushedBytesPerSecond / this.start.shards,
+      bytesPerSecond: pushedBytesPerSecond / this.shard.metadata.placement.homeShards,
       subscriptions: () => resourceConfigs.ofType(configResourceType.clientMetrics).values(),
     });
   }

@@ -108,7 +108,6 @@ export class SmallNode {
     return new ShardReplicas({
       nodeId: 1,
       shard: 0,
-      shards: 1,
       metadata: this.#metadata,
       environment,
       directories: this.#directories.map(({ disk, isClean, logsWord }) => ({

@@ -173,7 +173,6 @@ export class FuzzNode {
       shared: group.metadata,
       nodeId: settings.nodeId,
       clusterId: settings.clusterId,
-      shards,
       kraftVersion: () => 1,
       send: (shard, message) => group.defer(() => this.deliver(shard, message)),
       published: (offset) => this.controller.published(offset),

@@ -157,7 +157,6 @@ export class ShardPart {
       shared: this.#shared,
       nodeId,
       clusterId,
-      shards: 1,
       kraftVersion: () => quorum.driver.kraftVersion,
       send: (_, message) => {
         if (message.kind === 'segments') for (const segment of message.segments) this.columns.addSegment(segment);

@@ -147,7 +147,6 @@ export class CourseNode {
     });
     this.#markers = new MarkerWriter({
       nodeId: id,
-      shards: 1,
       clock,
       defer: (run) => void clock.schedule(0, run),
       metadata,

@@ -57,6 +57,7 @@ export function courseServices(options: CourseServicesOptions): BrokerServices {
     nodeId,
     shard: 0,
     shards: 1,
+    placement: metadata.placement,
     clock,
     random,
     logger,

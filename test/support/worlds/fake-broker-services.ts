@@ -19,6 +19,7 @@ import type { FetchCall, ProduceCall } from '../../../engine/broker/ports.ts';
 import { ProducerIds } from '../../../engine/broker/producer-ids.ts';
 import { type ExchangePort, type Peer, Request } from '../../../engine/broker/request.ts';
 import type { BrokerServices, InternalTopic, LogDirectoryView } from '../../../engine/broker/services.ts';
+import { TrafficSample } from '../../../engine/broker/traffic-sample.ts';
 import type { TransactionAnswer, TransactionQuestion } from '../../../engine/broker/transaction-questions.ts';
 import { MetadataNeeds } from '../../../engine/metadata/columns/metadata-needs.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
@@ -163,12 +164,16 @@ export class FakeBroker {
   onCreateInternal: (topic: InternalTopic) => number = () => 0;
   /** Set to hold fetches and produces back until a test finishes them. */
   holdsCalls = false;
-  private readonly writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
+  private readonly writer: SharedMetadataWriter;
   private readonly overrides = new Map<string, ReadonlyMap<string, string>>();
   private readonly options: FakeBrokerOptions;
 
   constructor(options: FakeBrokerOptions = {}) {
     this.options = options;
+    this.writer = new SharedMetadataWriter(
+      { rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 },
+      options.shards ?? 2,
+    );
     this.peer = {
       id: 0,
       identity: { ...ownIdentity, listenerName: 'PLAINTEXT' },
@@ -285,7 +290,7 @@ export class FakeBroker {
 
   private createServices(): BrokerServices {
     const { clock, logger, metadata, options } = this;
-    const shards = options.shards ?? 2;
+    const shards = metadata.placement.homeShards;
     const properties = new Map(Object.entries({ ...plainProperties, ...options.properties }));
     const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
     return {
@@ -293,6 +298,8 @@ export class FakeBroker {
       nodeId: 1,
       shard: 0,
       shards,
+      placement: metadata.placement,
+      trafficSample: new TrafficSample(),
       clock,
       random: new SeededRandom(2),
       logger,

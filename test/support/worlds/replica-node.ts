@@ -74,7 +74,7 @@ export class ReplicaNode {
   readonly shards: Shard[] = [];
   readonly #options: ReplicaNodeOptions;
   readonly #clock: MortalClock;
-  readonly #writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 65536, topicBuckets: 16 });
+  readonly #writer: SharedMetadataWriter;
   readonly #metadata: SharedMetadata;
   readonly #checkpoints: LogCheckpoints;
   readonly #directories: readonly NodeDirectory[];
@@ -83,6 +83,10 @@ export class ReplicaNode {
   private constructor(options: ReplicaNodeOptions) {
     this.#options = options;
     this.id = options.id;
+    this.#writer = new SharedMetadataWriter(
+      { rowsPerSegment: 64, bytesSegmentBytes: 65536, topicBuckets: 16 },
+      options.shards,
+    );
     this.#clock = new MortalClock(options.clock);
     this.#clientLog = new ClientLog(ClientLog.allocate(), options.logger, () => options.clock.monotonicMs());
     for (const { name, id, partitions } of options.topics) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
-import { arenaLimitsFor, ringLimitsFor } from '../../../engine/base/limits.ts';
+import { arenaLimitsFor, ringLimitsFor, tableLimits } from '../../../engine/base/limits.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
 import type { LeavingConnection } from '../../../engine/connections/moved-connection.ts';
 import { SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
@@ -53,7 +53,7 @@ export class ShardGroup {
     const ring = ringLimitsFor(shards);
     const arena = { ...arenaLimitsFor(shards, 8 * 2 ** 30), slabs: 12 };
     this.memory = new ProcessMemory(shards, ring, arena, arena);
-    this.metadata = publish(topics);
+    this.metadata = publish(topics, shards);
     const properties = builtInProperties();
     const shared = sharedByShards(shards);
     for (let shard = 0; shard < shards; shard++) {
@@ -137,8 +137,8 @@ export class ShardGroup {
   }
 }
 
-function publish(topics: readonly GroupTopic[]): SharedMetadataWriter {
-  const writer = new SharedMetadataWriter();
+function publish(topics: readonly GroupTopic[], shards: number): SharedMetadataWriter {
+  const writer = new SharedMetadataWriter(tableLimits, shards);
   for (const { name, id, partitions, configs, replicas = [1], leader = 1 } of topics) {
     writer.createTopic(
       { name, id, isInternal: false, config: encodeTopicConfig(configs ?? new Map()) },

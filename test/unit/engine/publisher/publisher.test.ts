@@ -61,12 +61,13 @@ class FakeShard {
 /** A publisher over an image that decisions write, with shards that act when told to. */
 class Fixture {
   readonly decisions = new DecisionFixture();
-  readonly writer = new SharedMetadataWriter({ rowsPerSegment: 8, bytesSegmentBytes: 4096, topicBuckets: 16 });
+  readonly writer: SharedMetadataWriter;
   readonly shards: FakeShard[];
   readonly published: number[] = [];
   readonly publisher: Publisher;
 
   constructor(shards = 2, defer?: (run: () => void) => void) {
+    this.writer = new SharedMetadataWriter({ rowsPerSegment: 8, bytesSegmentBytes: 4096, topicBuckets: 16 }, shards);
     this.shards = Array.from({ length: shards }, () => new FakeShard(new SharedMetadata(this.writer.describe())));
     this.publisher = new Publisher({
       image: this.decisions.image,
@@ -74,7 +75,6 @@ class Fixture {
       nodeId: 1,
       clusterId: 'cluster',
       kraftVersion: () => 1,
-      shards,
       send: (shard, message) => this.shards[shard].inbox.push(structuredClone(message)),
       published: (offset) => this.published.push(offset),
       ...(defer === undefined ? {} : { defer }),

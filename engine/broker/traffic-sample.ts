@@ -1,0 +1,26 @@
+import type { PartitionRow } from '../base/brands.ts';
+import { scalingLimits } from '../base/shard-limits.ts';
+
+/** Which connection causes how much work in which partition. It is recorded only briefly, before a shard is split. */
+export class TrafficSample {
+  isRecording = false;
+  private costs = new Map<number, Map<PartitionRow, number>>();
+  private size = 0;
+
+  /** A request of the connection has written or read `bytes` in the partition. */
+  note(connection: number, row: PartitionRow, bytes: number): void {
+    const known = this.costs.get(connection);
+    const cost = known?.get(row);
+    if (cost === undefined && this.size++ >= scalingLimits.sampledFlows) return;
+    this.costs.set(connection, (known ?? new Map()).set(row, (cost ?? 0) + bytes + scalingLimits.requestBytes));
+  }
+
+  /** Ends the recording, and returns the costs by connection and partition. */
+  take(): ReadonlyMap<number, ReadonlyMap<PartitionRow, number>> {
+    const { costs } = this;
+    this.isRecording = false;
+    this.costs = new Map();
+    this.size = 0;
+    return costs;
+  }
+}

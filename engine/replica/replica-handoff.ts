@@ -1,0 +1,156 @@
+import { assert } from '../base/assert.ts';
+import type { PartitionRow } from '../base/brands.ts';
+import { handoffLimits } from '../base/shard-limits.ts';
+import type { LogData } from '../log/log-transfer.ts';
+import { resumeLog } from '../log/open-log.ts';
+import { errorCode } from '../protocol/errors.ts';
+import { logFailed } from './close-log.ts';
+import { Leadership, type LeadershipData } from './leadership.ts';
+import { Partition } from './partition.ts';
+import { identityOf } from './partition-identity.ts';
+import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
+
+/** `busy`: something is under way that ends soon. `pinned`: the replica has state that cannot leave its shard. */
+export type Readiness = 'ready' | 'busy' | 'pinned';
+
+/** An open replica between two shards. */
+interface OpenReplica {
+  readonly row: PartitionRow;
+  readonly log: LogData;
+  readonly leadership: LeadershipData | null;
+  readonly ledSinceMs: number;
+  readonly isResting: boolean;
+  readonly neededMs: number;
+}
+
+/** What one shard passes to another, as plain data. */
+export interface ReleasedReplicas {
+  readonly rows: readonly PartitionRow[];
+  readonly open: readonly OpenReplica[];
+  /** See `Sleepers.lastMarkerMs`. */
+  readonly lastMarkerMs: number;
+}
+
+/** The tables of a shard's replicas that a handoff changes. */
+interface ReplicaTables {
+  readonly partitions: Map<PartitionRow, Partition>;
+  readonly closedHere: Set<PartitionRow>;
+}
+
+/**
+ * Releases replicas to another shard, and adopts those of others. The metadata does not change meanwhile, so a replica
+ * has the same role and epoch on both sides.
+ */
+export class ReplicaHandoff {
+  private readonly replicas: ShardReplicas;
+  private readonly options: ShardReplicasOptions;
+  private readonly tables: ReplicaTables;
+
+  constructor(replicas: ShardReplicas, options: ShardReplicasOptions, tables: ReplicaTables) {
+    this.replicas = replicas;
+    this.options = options;
+    this.tables = tables;
+  }
+
+  readinessOf(row: PartitionRow): Readiness {
+    const { replicas } = this;
+    const { topics, partitions, runtime } = replicas.metadata;
+    // Coordinators keep their state beside the logs of internal topics.
+    if (topics.isInternal(partitions.topicRow(row)) || !replicas.hasStarted(row)) return 'pinned';
+    if (replicas.needsRecovery(row) || runtime.futureDirectory(row) >= 0 || runtime.isUnusable(row)) return 'pinned';
+    if (replicas.sleepers?.isJoining(row) === true) return 'busy';
+    const partition = replicas.peek(row);
+    if (partition === undefined) return 'ready';
+    if (!partition.isOpen) return 'busy';
+    if (this.isPinned(partition)) return 'pinned';
+    const isInTerm = !partition.isToLead && partition.leaderEpoch === partitions.leaderEpoch(row);
+    const isIdle = !partition.hasWaitingRequests && partition.isStill && partition.log.isExportable;
+    return partition.isNamed && isInTerm && isIdle && partition.leadership?.isChanging !== true ? 'ready' : 'busy';
+  }
+
+  /** Every row must be ready. `done` is called when this thread no longer uses their files. */
+  release(rows: readonly PartitionRow[], done: (released: ReleasedReplicas) => void): void {
+    const { sleepers } = this.replicas;
+    const open: OpenReplica[] = [];
+    let left = 1;
+    const closed = (): void => {
+      if (--left === 0) done({ rows, open, lastMarkerMs: sleepers?.lastMarkerMs ?? 0 });
+    };
+    sleepers?.released(rows);
+    for (const row of rows) {
+      assert(this.readinessOf(row) === 'ready', 'handoff: a replica is released before it is ready');
+      this.tables.closedHere.delete(row);
+      const partition = this.replicas.peek(row);
+      if (partition === undefined) continue;
+      left += 1;
+      open.push(this.releaseOpen(partition, closed));
+    }
+    closed();
+  }
+
+  /** This shard owns the rows now. */
+  adopt({ rows, open, lastMarkerMs }: ReleasedReplicas): void {
+    const { replicas } = this;
+    const { sleepers, metadata, directories } = replicas;
+    if (sleepers !== undefined) sleepers.lastMarkerMs = Math.max(sleepers.lastMarkerMs, lastMarkerMs);
+    for (const replica of open) this.adoptOpen(replica);
+    for (const row of rows) {
+      // A replica that needs recovery is not released.
+      if (directories[metadata.runtime.logDirectory(row)]?.isClean === false) this.tables.closedHere.add(row);
+      replicas.update(row, true);
+    }
+  }
+
+  private isPinned(partition: Partition): boolean {
+    if (!partition.isOnline || partition.move !== null || partition.delays !== null) return true;
+    const { log, logConfig, identity } = partition;
+    if (log.failure !== null || log.isBeingCleaned || logConfig.isTiered) return true;
+    if (log.producers.size > handoffLimits.producers || partition.hasRefusedProducers) return true;
+    return this.options.followers?.refusesTruncation?.(identity.row) === true;
+  }
+
+  /** Times of different threads can be compared on the shared clock only. */
+  private get sharedMinusOwnMs(): number {
+    const { host } = this.options;
+    return host.sharedMs() - host.clock.monotonicMs();
+  }
+
+  private releaseOpen(partition: Partition, closed: () => void): OpenReplica {
+    const { identity, leadership, ledSinceMs, rest, published, disk } = partition;
+    const { row } = identity;
+    this.tables.partitions.delete(row);
+    this.options.followers?.remove(row);
+    published.recoveryPoint();
+    const log = partition.log.export((error) => {
+      if (error !== null) logFailed(partition, disk, error, 'a log could not be closed');
+      closed();
+    });
+    // Fetches that wait here go to the new owner when they get this code.
+    partition.forget(errorCode.NOT_LEADER_OR_FOLLOWER);
+    const { isResting, neededMs } = rest;
+    return { row, log, leadership: leadership?.export(this.sharedMinusOwnMs) ?? null, ledSinceMs, isResting, neededMs };
+  }
+
+  private adoptOpen({ row, log, leadership, ledSinceMs, isResting, neededMs }: OpenReplica): void {
+    const { replicas } = this;
+    const { metadata, host, environment, nodeId, directories } = this.options;
+    assert(!replicas.isLive(row), 'handoff: a replica is open on two shards');
+    const identity = identityOf(metadata, row);
+    const partition = new Partition(identity, host, metadata.runtime);
+    this.tables.partitions.set(row, partition);
+    replicas.sleepers?.made(partition);
+    if (leadership !== null) {
+      partition.leadership = new Leadership(nodeId, host.replication.brokers, host.replication.lagTimeMaxMs);
+      partition.leadership.import(leadership, -this.sharedMinusOwnMs);
+    }
+    const term = metadata.partitions.termOf(row);
+    if (term.leader === nodeId) partition.lead(term);
+    else partition.follow(term.leaderEpoch);
+    partition.ledSinceMs = ledSinceMs;
+    partition.lastUsedMs = replicas.nowMs;
+    partition.rest.neededMs = neededMs;
+    const { disk } = directories[partition.logDirectory]!;
+    partition.opened(resumeLog({ ...identity, disk, environment, config: partition.logConfig }, log), 0, disk);
+    if (!isResting) partition.rest.rouse();
+  }
+}

@@ -1,0 +1,33 @@
+import type { Slot } from '../../metadata/columns/shard-placement.ts';
+import type { ReleasedReplicas } from '../../replica/replica-handoff.ts';
+
+/** The work that one connection caused in one slot while traffic was sampled. */
+export interface Flow {
+  /** `Peer.id`; `noConnection` for the work of a follower. */
+  readonly connection: number;
+  readonly slot: Slot;
+  /** In bytes: see `scalingLimits.requestBytes`. */
+  readonly cost: number;
+}
+
+export const noConnection = -1;
+
+/** From the coordinator to a shard. */
+export type HandoffCommand =
+  /** The slots are draining. The shard releases those that it can, and settles the others again. */
+  | { readonly kind: 'releaseSlots'; readonly slots: readonly Slot[] }
+  | { readonly kind: 'adoptSlots'; readonly slots: readonly Slot[]; readonly replicas: ReleasedReplicas }
+  | { readonly kind: 'sampleTraffic' };
+
+/** From a shard to the coordinator. */
+export type HandoffReport =
+  | { readonly kind: 'slotsReleased'; readonly slots: readonly Slot[]; readonly replicas: ReleasedReplicas }
+  /** No slot of the `releaseSlots` is draining any more, and all that were released have been reported. */
+  | { readonly kind: 'releaseEnded' }
+  | { readonly kind: 'slotsAdopted'; readonly slots: readonly Slot[] }
+  | { readonly kind: 'trafficSampled'; readonly flows: readonly Flow[] };
+
+/** Answered when every write that the asked shard had routed before is in its ring. */
+export interface BarrierQuestion {
+  readonly kind: 'barrier';
+}

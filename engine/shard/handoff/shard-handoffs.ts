@@ -1,0 +1,84 @@
+import type { PartitionRow, ThreadIndex } from '../../base/brands.ts';
+import type { Clock } from '../../base/clock.ts';
+import { scalingLimits } from '../../base/shard-limits.ts';
+import { TrafficSample } from '../../broker/traffic-sample.ts';
+import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
+import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { Questions } from '../partitions/questions.ts';
+import { type Flow, type HandoffCommand, type HandoffReport, noConnection } from './handoff-messages.ts';
+import { PlacedQuestions, type PlacedQuestionsOptions } from './placed-questions.ts';
+import { SlotRelease } from './slot-release.ts';
+
+export interface ShardHandoffsOptions extends Pick<PlacedQuestionsOptions, 'answerHere'> {
+  readonly self: ThreadIndex;
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly replicas: ShardReplicas;
+  readonly questions: Questions;
+  /** Whether a share group has state for the partition on this shard. */
+  isShared(row: PartitionRow): boolean;
+}
+
+/** A shard's part in handoffs: it carries out the coordinator's commands. */
+export class ShardHandoffs {
+  readonly questions: PlacedQuestions;
+  readonly sample = new TrafficSample();
+  private readonly options: ShardHandoffsOptions;
+
+  constructor(options: ShardHandoffsOptions) {
+    this.options = options;
+    this.questions = new PlacedQuestions({ ...options, placement: options.replicas.metadata.placement });
+  }
+
+  obey(command: HandoffCommand, report: (report: HandoffReport) => void): void {
+    const { replicas, self, isShared } = this.options;
+    switch (command.kind) {
+      case 'releaseSlots': {
+        const busySlots = (): ReadonlySet<Slot> => this.busySlots();
+        new SlotRelease({ ...this.options, busySlots, isPinned: isShared, report }, command.slots).start();
+        break;
+      }
+      case 'adoptSlots':
+        // Requests for these slots are read in a later event, when the replicas are there.
+        for (const slot of command.slots) replicas.metadata.placement.assign(slot, self, slotState.settled);
+        replicas.handoff.adopt(command.replicas);
+        report({ kind: 'slotsAdopted', slots: command.slots });
+        break;
+      case 'sampleTraffic':
+        this.sampleTraffic((flows) => report({ kind: 'trafficSampled', flows }));
+    }
+  }
+
+  /** Directories are known by name, because they may belong to a deleted partition, or to one that will come. */
+  private busySlots(): ReadonlySet<Slot> {
+    const { names, choice, metadata } = this.options.replicas;
+    const ofDirectories = [...names.locked(), ...choice.preferredNames()].map((name) => {
+      const dash = name.lastIndexOf('-');
+      return metadata.placement.slotOf(topicNameHashOfString(name.slice(0, dash)), Number(name.slice(dash + 1)));
+    });
+    return new Set([...ofDirectories, ...this.questions.busySlots()]);
+  }
+
+  private sampleTraffic(done: (flows: Flow[]) => void): void {
+    const { sample } = this;
+    const { clock, replicas } = this.options;
+    const isCopied = ({ role, isOnline, rest }: Partition): boolean =>
+      role === 'follower' && isOnline && !rest.isResting;
+    const followed = replicas.live().filter(isCopied).take(scalingLimits.sampledFlows);
+    const before = new Map(followed.map((partition) => [partition, partition.log.appendedBytes]));
+    sample.isRecording = true;
+    clock.schedule(scalingLimits.sampleMs, () => {
+      for (const [{ identity, log }, bytes] of before) {
+        if (log.appendedBytes > bytes) sample.note(noConnection, identity.row, log.appendedBytes - bytes);
+      }
+      const { placement } = replicas.metadata;
+      const flows: Flow[] = [];
+      for (const [connection, costs] of sample.take()) {
+        for (const [row, cost] of costs) flows.push({ connection, slot: placement.slotOfRow(row), cost });
+      }
+      done(flows);
+    });
+  }
+}

@@ -26,7 +26,7 @@ import { fetchToken } from '../engine/io/oauth-token.ts';
 import { SystemRandom } from '../engine/io/random.ts';
 import { decodeTopicConfig } from '../engine/metadata/topic-config-bytes.ts';
 import { Shard } from '../engine/shard/shard.ts';
-import type { ShardEnvironment } from '../engine/shard/shard-start.ts';
+import type { LoopTimes, ShardEnvironment } from '../engine/shard/shard-start.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../engine/shard/shard-task.ts';
 import { ClientLog } from '../engine/threads/client-log.ts';
 import { checksum } from '../native-bindings/checksum.ts';
@@ -52,9 +52,10 @@ export async function runShardOver(task: ShardTask, over: (disk: Disk) => Disk):
   await new Promise<void>((resolve, reject) => new ShardThread(task, over, tiering?.tier, resolve, reject));
 }
 
-function loopTimes(): { busyMs: number; idleMs: number } {
+function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();
-  return { busyMs: active, idleMs: idle };
+  const { user, system } = process.threadCpuUsage();
+  return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000 };
 }
 
 /** Connects a Shard to this thread: its disks, its sockets, its clock and its port to the coordinator. */
@@ -62,6 +63,7 @@ class ShardThread {
   private readonly task: ShardTask;
   private readonly over: (disk: Disk) => Disk;
   private readonly shard: Shard;
+  private readonly descriptors: DescriptorCache;
   private readonly jobs: BackgroundPool;
   private readonly idleTimer: NodeJS.Timeout;
   private readonly pulseTimer: NodeJS.Timeout;
@@ -94,21 +96,21 @@ class ShardThread {
     );
     const states = new Map(task.directories.map(({ path, state }) => [path, state]));
     this.jobs = new BackgroundPool(this.clientLog, states, task.logLevel);
+    this.descriptors = new DescriptorCache(task.descriptorBudget);
     this.shard = this.createShard(tier);
     this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () =>
       this.shard.watch.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report })),
     );
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);
-    this.pulseTimer = setInterval(() => this.shard.beat(), limits.pulseIntervalMs);
+    this.pulseTimer = setInterval(() => this.beat(), limits.pulseIntervalMs);
     task.port.on('message', (command: ShardCommand) => this.obey(command));
     this.report({ kind: 'ready', threadId });
     collectWhenIdle();
   }
 
   private createShard(tier: ShardEnvironment['tier']): Shard {
-    const { task, logger, clientLog } = this;
+    const { task, logger, clientLog, descriptors } = this;
     const clock = systemClock;
-    const descriptors = new DescriptorCache(task.descriptorBudget);
     const isOneOfMany = task.directories.length > 1;
     const disks: RealDisk[] = [];
     const directories = task.directories.map(({ path, isClean, state, logs }) => {
@@ -175,6 +177,12 @@ class ShardThread {
     });
   }
 
+  private beat(): void {
+    const { homeShards, runningShards } = this.shard.metadata.placement;
+    this.shard.beat();
+    this.descriptors.shrinkTo(Math.floor((this.task.descriptorBudget * homeShards) / runningShards));
+  }
+
   private obey(command: ShardCommand): void {
     switch (command.kind) {
       case 'segments':
@@ -222,6 +230,11 @@ class ShardThread {
       case 'recover':
         this.shard.recover(command.directoryIds);
         break;
+      case 'releaseSlots':
+      case 'adoptSlots':
+      case 'sampleTraffic':
+        this.shard.handoffs.obey(command, (report) => this.report(report));
+        break;
       case 'close':
         this.close();
         break;
@@ -239,7 +252,7 @@ class ShardThread {
           ...this.entrance(name, (transport) => this.shard.accept(transport, name)),
           failed: (error) => this.clientLog.warn({ err: error, listener: name }, 'a connection could not be accepted'),
           handOver: {
-            isWanted: () => this.shard.connections.isOverShare(this.task.start.shards),
+            isWanted: () => this.shard.connections.isOverShare(this.shard.metadata.placement.shardsInUse),
             give: (offer, address) => this.handOver(offer, address, name),
             pass: (socket, address) => this.canPass && this.pass(socket, address, name),
           },

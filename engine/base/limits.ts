@@ -74,6 +74,18 @@ export function arenaLimitsFor(shards: number, memoryBytes: number): ArenaLimits
   return { slabs, smallestBytes: arenaSizes.smallestBytes, largestBytes: arenaSizes.largestBytes, reservedSlabs };
 }
 
+/**
+ * The arena of each shard. Home shards get up to half of the memory for arenas if other shards may be added, because
+ * they carry all the load for most of the time.
+ */
+export function arenaLimitsOfShards(homeShards: number, maxShards: number, memoryBytes: number): ArenaLimits[] {
+  const homeShare = Math.max(homeShards / maxShards, 1 / 2);
+  const home = arenaLimitsFor(homeShards, memoryBytes * homeShare);
+  return Array.from({ length: maxShards }, (_, shard) =>
+    shard < homeShards ? home : arenaLimitsFor(maxShards - homeShards, memoryBytes * (1 - homeShare)),
+  );
+}
+
 export function assertArenaLimits(arena: ArenaLimits): void {
   const ratio = arena.largestBytes / arena.smallestBytes;
   const steps = Math.log2(ratio) / 2;

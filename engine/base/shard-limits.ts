@@ -19,12 +19,12 @@ export const scalingLimits = {
   /** From this load on, a shard hands off a part of its work. */
   splitLoad: 0.75,
   /** Below this load, a shard that is in use takes that work, and no shard is added. */
-  spareLoad: 0.3,
+  spareLoad: 0.2,
   /** A shard is given back when its load and another's have been below this sum for `mergeAfterMs`. */
   mergeLoad: 0.5,
   mergeAfterMs: 30_000,
   /** A shard is left alone for this long after a handoff, so that its load shows the result. */
-  settleMs: 500,
+  settleMs: 750,
   /** The same if nothing could be handed off. */
   backoffMs: 5000,
   /** How long traffic is sampled before a split. */

@@ -7,7 +7,7 @@ export class TrafficSample {
   private costs = new Map<number, Map<PartitionRow, number>>();
   private size = 0;
 
-  /** A request of the connection has written or read `bytes` in the partition. */
+  /** A request of the connection has written or read `bytes` in the partition. Row -1 stands for the request itself. */
   note(connection: number, row: PartitionRow, bytes: number): void {
     const known = this.costs.get(connection);
     const cost = known?.get(row);

@@ -30,6 +30,7 @@ import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
 import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import { plannedHomeShards } from './planned-shards.ts';
 import { forgetRunning, markRunning } from './running-marker.ts';
 import { type ShardFacts, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
@@ -69,11 +70,14 @@ export class BrokerSide {
 
   constructor(options: BrokerSideOptions) {
     this.options = options;
-    this.shared = new SharedMetadataWriter(tableLimits, options.shards);
+    this.shared = new SharedMetadataWriter(tableLimits, plannedHomeShards(options.node.config));
     this.incarnationId = randomUuid(options.metadata.random);
     const { metadata } = options;
     this.threads = new ShardThreads({
       ...options,
+      placement: this.shared.placement,
+      pausePublisher: (paused) => this.publisher.pause(paused),
+      resumePublisher: () => this.publisher.resume(),
       metadata: () => this.shared.describe(),
       clusterId: () => (metadata.storage === undefined ? '' : metadata.clusterId),
       directoryIds: () => this.directoryIds,
@@ -114,7 +118,10 @@ export class BrokerSide {
       clusterId: metadata.clusterId,
       kraftVersion: () => metadata.raft.kraftVersion,
       send: (shard, message) => {
-        if (message.kind === 'segments' && shard === 0) this.addSegments(message.segments);
+        if (message.kind === 'segments' && shard === 0) {
+          this.addSegments(message.segments);
+          this.threads.sendToStarting(message);
+        }
         this.threads.send(shard, message);
       },
       mayPublish: (changes, resume) => this.stale.mayPublish(changes, resume),

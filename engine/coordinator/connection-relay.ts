@@ -8,7 +8,8 @@ import type { ShardCommand, ShardReport } from '../shard/shard-task.ts';
 type HandedOver = Extract<ShardReport, { kind: 'handOver' }>;
 
 export interface RelayOptions {
-  readonly shards: number;
+  /** The number of shards in use. */
+  shards(): number;
   readonly connectionCounts: SharedArrayBuffer;
   /** Takes the descriptor that a shard offered. Null: the shard has ended, and the connection with it. */
   accept(offer: number): number | null;
@@ -66,7 +67,7 @@ export class ConnectionRelay {
   private leastBusy(from: number): number {
     const { shards, connectionCounts } = this.options;
     let least = from;
-    for (let shard = 0; shard < shards; shard++) {
+    for (let shard = 0; shard < shards(); shard++) {
       const hasFewer = ConnectionCounts.of(connectionCounts, shard) < ConnectionCounts.of(connectionCounts, least);
       if (hasFewer && this.options.isAlive(shard)) least = shard;
     }

@@ -116,6 +116,7 @@ export class Handoffs {
       'handoff: a slot is left unsettled',
     );
     this.current = undefined;
+    placement.countHandoffs(current.movedSlots);
     this.options.resumePublisher();
     current.done(current.movedSlots);
   }

@@ -7,7 +7,7 @@ import { takeDescriptor } from '../io/net/hand-over.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../shard/shard-task.ts';
 import { ConnectionRelay } from './connection-relay.ts';
 import type { NodeOptions } from './node-options.ts';
-import { plannedShards } from './planned-shards.ts';
+import { plannedHomeShards, plannedShards } from './planned-shards.ts';
 
 /** For a package that is loaded when threads are needed: a node for tests has none. */
 const require = createRequire(import.meta.url);
@@ -20,6 +20,7 @@ export interface ShardRunner extends Pick<Piscina, 'threads' | 'destroy'> {
 
 export interface ShardPoolOptions {
   readonly shards: number;
+  shardsInUse(): number;
   readonly connectionCounts: SharedArrayBuffer;
   readonly threads: ShardRunner;
   readonly logger: Logger;
@@ -30,7 +31,7 @@ export interface ShardPoolOptions {
 }
 
 /**
- * Starts a thread for each shard, without its task. They boot while the node does its first steps, which saves a third
+ * Starts a thread for each home shard, without its task. They boot while the node does its first steps, which saves a third
  * of the start. Undefined for a node that is only a controller.
  */
 export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' | 'shardHeapMb'>): Piscina | undefined {
@@ -41,7 +42,7 @@ export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' |
   // 'sync' would block a thread's event loop between tasks. These tasks never end, and their event loops must run.
   return new Pool({
     filename: shardEntry.href,
-    minThreads: shards,
+    minThreads: plannedHomeShards(config),
     maxThreads: shards,
     idleTimeout: Number.POSITIVE_INFINITY,
     atomics: 'disabled',
@@ -62,7 +63,7 @@ export class ShardPool {
   constructor(options: ShardPoolOptions) {
     this.options = options;
     this.relay = new ConnectionRelay({
-      shards: options.shards,
+      shards: options.shardsInUse,
       connectionCounts: options.connectionCounts,
       accept: takeDescriptor,
       isAlive: (shard) => this.isAlive(shard),

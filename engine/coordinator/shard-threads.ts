@@ -1,6 +1,6 @@
 import type { DirectoryId, PartitionRow } from '../base/brands.ts';
 import { transportLimits } from '../base/io-limits.ts';
-import { arenaLimitsFor, assertLimits, ringLimitsFor } from '../base/limits.ts';
+import { arenaLimitsOfShards, assertLimits, limits, ringLimitsFor } from '../base/limits.ts';
 import type { TlsMaterial } from '../base/tls.ts';
 import { availableMemory } from '../io/available-memory.ts';
 import { connectionCeiling, descriptorBudget, openFileLimit } from '../io/open-files.ts';
@@ -11,6 +11,10 @@ import type { ShardStats } from '../shard/shard-stats.ts';
 import type { ShardReport, ShardTask } from '../shard/shard-task.ts';
 import type { LinkDescription } from '../threads/mesh.ts';
 import { ProcessMemory, type ThreadMemory } from '../threads/thread-memory.ts';
+import { systemClock } from '../io/clock.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
+import { Handoffs, type HandoffsOptions } from './handoff.ts';
+import { ShardScaler } from './shard-scaler.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import { Milestones } from './milestones.ts';
 import type { NodeOptions } from './node-options.ts';
@@ -25,6 +29,7 @@ const listenRetryMs = 250;
 /** What the node knows of its shards before they have their tasks. */
 export interface ShardFacts {
   readonly node: NodeOptions;
+  /** The most shards that the node may have. */
   readonly shards: number;
   /** The started threads, without their tasks. */
   readonly threads: ShardRunner;
@@ -36,7 +41,8 @@ export interface ShardFacts {
   readonly tls: ReadonlyMap<string, TlsMaterial>;
 }
 
-export interface ShardThreadsOptions extends ShardFacts {
+export interface ShardThreadsOptions extends ShardFacts, Pick<HandoffsOptions, 'pausePublisher' | 'resumePublisher'> {
+  readonly placement: ShardPlacement;
   readonly metadata: () => MetadataDescription;
   readonly clusterId: () => string;
   /** The ids of the log directories, as far as they are known. */
@@ -48,7 +54,7 @@ export interface ShardThreadsOptions extends ShardFacts {
   writeCheckpoints(which: CheckpointFiles): Promise<void>;
   /** A log cannot be opened, although its directory works. */
   logLost(row: PartitionRow): void;
-  /** A shard was restarted and has no data yet. `link` is the coordinator's new link to it. */
+  /** A shard was restarted or added, and has no data yet. `link` is the coordinator's new link to it. */
   restarted(shard: number, link: LinkDescription): void;
 }
 
@@ -59,6 +65,9 @@ export class ShardThreads {
   private readonly pool: ShardPool;
   private readonly milestones = new Milestones();
   private readonly statsQuestions = new ShardStatsQuestions((shard, command) => this.pool.send(shard, command));
+  readonly handoffs: Handoffs;
+  private readonly scaler: ShardScaler;
+  private scalerTimer: NodeJS.Timeout | undefined;
   private isListening = false;
   private isStopping = false;
   /** Shards that were told to close and have not reported that they did. */
@@ -68,19 +77,31 @@ export class ShardThreads {
 
   constructor(options: ShardThreadsOptions) {
     this.options = options;
-    const { shards, failures } = options;
+    const { shards, failures, placement } = options;
     const ring = ringLimitsFor(shards);
-    const arena = arenaLimitsFor(shards, availableMemory());
-    assertLimits(ring, arena);
-    this.memory = new ProcessMemory(shards, ring, arena, { ...arena, slabs: coordinatorArenaSlabs });
+    const arenas = arenaLimitsOfShards(placement.homeShards, shards, availableMemory());
+    for (const arena of arenas) assertLimits(ring, arena);
+    this.memory = new ProcessMemory(shards, ring, arenas, { ...arenas[0]!, slabs: coordinatorArenaSlabs });
     this.pool = new ShardPool({
       shards,
+      shardsInUse: () => placement.shardsInUse,
       threads: options.threads,
       logger: options.node.logger,
       taskOf: (shard) => this.taskOf(shard),
       connectionCounts: failures.connectionCounts,
       onReport: (shard, report) => this.reported(shard, report),
       onDeath: (shard, error) => this.died(shard, error),
+    });
+    this.handoffs = new Handoffs({ ...options, send: (shard, command) => this.pool.send(shard, command) });
+    this.scaler = new ShardScaler({
+      ...{ placement, maxShards: shards, clock: systemClock, logger: options.node.logger, handoffs: this.handoffs },
+      loadOf: (shard) => failures.watch.loadOf(shard),
+      startShard: (shard) => this.pool.start(shard),
+      sampleTraffic: (shard) => {
+        if (this.pool.isAlive(shard)) this.pool.send(shard, { kind: 'sampleTraffic' });
+        else this.scaler.sampled(shard, []);
+      },
+      moveConnections: (from, to, ids) => this.pool.send(from, { kind: 'moveConnections', to, ids }),
     });
   }
 
@@ -91,7 +112,7 @@ export class ShardThreads {
 
   /** Resolves when all threads are ready for messages. */
   start(): Promise<void> {
-    const { shards } = this.options;
+    const shards = this.options.placement.homeShards;
     const ready = this.milestones.expect('ready', shards);
     for (let shard = 0; shard < shards; shard++) this.pool.start(shard);
     return ready;
@@ -99,6 +120,11 @@ export class ShardThreads {
 
   send(shard: number, message: PublisherMessage): void {
     this.pool.send(shard, message);
+  }
+
+  /** A shard that is being added is not published to yet, but needs all memory that was made since its start. */
+  sendToStarting(message: PublisherMessage): void {
+    this.pool.send(this.options.placement.runningShards, message);
   }
 
   /** New connections of all shards use these certificates. */
@@ -113,17 +139,25 @@ export class ShardThreads {
 
   /** Rejects if a listener cannot be bound. */
   async listen(): Promise<void> {
-    const { shards, node, reusePort } = this.options;
+    const { placement, node, reusePort, failures } = this.options;
+    const shards = placement.homeShards;
     if (!reusePort) node.ports?.release(node.config.brokerListeners);
     const listening = this.milestones.expect('listening', shards);
     this.isListening = true;
     for (let shard = 0; shard < shards; shard++) this.sendListen(shard);
     await listening;
+    if (shards === this.options.shards) return;
+    // A handoff waits for every shard, and metadata would wait with it.
+    const look = (): void => (failures.watch.isAnyLate ? undefined : this.scaler.look());
+    this.scalerTimer = setInterval(look, limits.pulseIntervalMs).unref();
   }
 
   /** Closes connections and logs. @returns indices of directories in which not all logs were closed properly. */
   async closeLogs(): Promise<ReadonlySet<number>> {
-    const { shards, directories } = this.options;
+    const { placement, directories } = this.options;
+    clearInterval(this.scalerTimer);
+    await new Promise<void>((resolve) => this.scaler.stop(resolve));
+    const shards = placement.runningShards;
     this.pool.expectEnds();
     this.isStopping = true;
     for (let shard = 0; shard < shards; shard++) {
@@ -143,13 +177,13 @@ export class ShardThreads {
 
   /** What each shard holds and waits for. */
   stats(): Promise<ShardStats[]> {
-    return this.statsQuestions.ask(this.options.shards);
+    return this.statsQuestions.ask(this.options.placement.runningShards);
   }
 
   private sendListen(shard: number): void {
-    const { node, reusePort } = this.options;
-    // Without SO_REUSEPORT one shard listens for all.
-    if (!reusePort && shard > 0) {
+    const { node, reusePort, placement } = this.options;
+    // Shards that come and go do not listen. Without SO_REUSEPORT one shard listens for all.
+    if (shard >= (reusePort ? placement.homeShards : 1)) {
       this.reported(shard, { kind: 'listening' });
       return;
     }
@@ -162,7 +196,7 @@ export class ShardThreads {
   }
 
   private taskOf(shard: number): Omit<ShardTask, 'port'> {
-    const { shards, failures, directories, metadata, clusterId } = this.options;
+    const { shards, failures, directories, metadata, clusterId, placement } = this.options;
     const { config, properties, logLevel } = this.options.node;
     const maxConnections = config.values.number('max.connections');
     return {
@@ -193,7 +227,7 @@ export class ShardThreads {
         state: stateWord,
         logs: logsWord,
       })),
-      descriptorBudget: descriptorBudget(openFileLimit(), maxConnections, shards),
+      descriptorBudget: descriptorBudget(openFileLimit(), maxConnections, placement.homeShards),
       clientLines: failures.clientLines,
       logLevel,
       tls: this.options.tls,
@@ -207,6 +241,15 @@ export class ShardThreads {
         break;
       case 'deltaApplied':
         this.options.deltaApplied(shard, report.imageOffset);
+        if (shard === this.options.placement.runningShards) this.scaler.running(shard);
+        break;
+      case 'trafficSampled':
+        this.scaler.sampled(shard, report.flows);
+        break;
+      case 'slotsReleased':
+      case 'releaseEnded':
+      case 'slotsAdopted':
+        this.handoffs.reported(shard, report);
         break;
       case 'checkpoint':
         this.writeCheckpoints(shard, report.which);
@@ -243,7 +286,7 @@ export class ShardThreads {
     );
   }
 
-  /** A restarted shard is ready: the other threads use its new rings, and it gets all current data. */
+  /** A restarted or added shard is ready: the other threads use its new rings, and it gets all current data. */
   private revive(shard: number): void {
     for (let peer = 0; peer < this.options.shards; peer++) {
       if (peer !== shard) this.pool.send(peer, { kind: 'renewLink', link: this.memory.link(peer, shard) });
@@ -251,6 +294,7 @@ export class ShardThreads {
     this.options.restarted(shard, this.memory.link(this.memory.coordinator, shard));
     this.pool.send(shard, { kind: 'recover', directoryIds: this.options.directoryIds() });
     this.sendListen(shard);
+    this.handoffs.restarted(shard);
   }
 
   private listenFailed(shard: number, { message, reason }: Extract<ShardReport, { kind: 'listenFailed' }>): void {
@@ -274,6 +318,8 @@ export class ShardThreads {
     // Logs that the shard had open were not closed: they are recovered when they are opened again.
     for (const directory of directories) directory.isClean = false;
     this.memory.renew(shard);
+    this.handoffs.died(shard);
+    this.scaler.sampled(shard, []);
     return true;
   }
 }

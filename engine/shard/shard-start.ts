@@ -32,6 +32,7 @@ import type { OverridesDecoder } from './shard-config.ts';
 /** What a shard is given at its start, as plain data and shared memory. */
 export interface ShardStart {
   readonly nodeId: NodeId;
+  /** The most shards that the node may have. */
   readonly shards: number;
   readonly memory: ThreadMemory;
   readonly metadata: MetadataDescription;
@@ -121,4 +122,6 @@ export interface ShardEnvironment {
 export interface LoopTimes {
   readonly busyMs: number;
   readonly idleMs: number;
+  /** CPU time, which unlike `busyMs` does not grow while the thread waits for a core. */
+  readonly cpuMs: number;
 }

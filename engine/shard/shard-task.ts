@@ -3,6 +3,7 @@ import type { TlsMaterial } from '../base/tls.ts';
 import type { LeavingConnection, MovedConnection } from '../connections/moved-connection.ts';
 import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
+import type { HandoffCommand, HandoffReport } from './handoff/handoff-messages.ts';
 import type { ShardStart } from './shard-start.ts';
 import type { ShardStats } from './shard-stats.ts';
 
@@ -21,6 +22,7 @@ export type PassedSocket = object;
 export interface ShardTask {
   readonly start: ShardStart;
   readonly directories: readonly ShardDirectory[];
+  /** While only the home shards run. */
   readonly descriptorBudget: number;
   /** The memory that the `ClientLog`s of all threads share. */
   readonly clientLines: SharedArrayBuffer;
@@ -49,6 +51,7 @@ export interface ShardListener {
 /** Coordinator to shard. */
 export type ShardCommand =
   | PublisherMessage
+  | HandoffCommand
   | {
       readonly kind: 'listen';
       readonly listeners: readonly ShardListener[];
@@ -85,6 +88,7 @@ export type ShardCommand =
 
 /** Shard to coordinator. */
 export type ShardReport =
+  | HandoffReport
   | { readonly kind: 'ready'; readonly threadId: number }
   | { readonly kind: 'stats'; readonly number: number; readonly stats: ShardStats }
   | { readonly kind: 'segmentsAdded'; readonly number: number }

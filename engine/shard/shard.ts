@@ -115,7 +115,7 @@ export class Shard {
   private dirty: { submit(): void }[] = [];
   private readonly fetchSessions: FetchSessionCache;
   /** The part of the loop's times that is already counted. */
-  private loopToldMs: LoopTimes = { busyMs: 0, idleMs: 0 };
+  private loopToldMs: LoopTimes = { busyMs: 0, idleMs: 0, cpuMs: 0 };
 
   constructor(start: ShardStart, environment: ShardEnvironment) {
     this.start = start;
@@ -233,8 +233,12 @@ export class Shard {
     });
     const loop = this.environment.loopTimes?.();
     if (loop === undefined) return;
-    this.metrics.add('busyMs', loop.busyMs - this.loopToldMs.busyMs);
-    this.metrics.add('idleMs', loop.idleMs - this.loopToldMs.idleMs);
+    const busyMs = loop.busyMs - this.loopToldMs.busyMs;
+    const idleMs = loop.idleMs - this.loopToldMs.idleMs;
+    this.metrics.add('busyMs', busyMs);
+    this.metrics.add('idleMs', idleMs);
+    // The first beat covers the start of the thread.
+    if (this.loopToldMs.cpuMs > 0) this.pulse.tellLoad((loop.cpuMs - this.loopToldMs.cpuMs) / Math.max(1, busyMs + idleMs));
     this.loopToldMs = loop;
   }
 

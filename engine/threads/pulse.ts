@@ -5,7 +5,7 @@ import type { Logger } from '../base/logger.ts';
 
 /** Words of a thread's pulse; each has a cache line of its own. */
 const strideWords = 16;
-const pulseWord = { beats: 0, doing: 1 } as const;
+const pulseWord = { beats: 0, doing: 1, loadPermille: 2 } as const;
 
 /** What a thread is doing. A request counts as `request` plus its API key. */
 export const activity = { waiting: 0, rings: 1, appending: 2, answering: 3, command: 4, request: 1000 } as const;
@@ -29,6 +29,11 @@ export class Pulse {
 
   beat(): void {
     this.words[this.at + pulseWord.beats]! += 1;
+  }
+
+  /** The share of one core that the thread has used lately. */
+  tellLoad(load: number): void {
+    this.words[this.at + pulseWord.loadPermille] = Math.round(load * 1000);
   }
 
   /** Plain stores are enough: the coordinator reads them seconds later. */
@@ -81,6 +86,17 @@ export class PulseWatch {
   silentMs(shard: ThreadIndex): number | undefined {
     const { movedAtMs } = this.shards[shard]!;
     return movedAtMs === undefined ? undefined : this.clock.monotonicMs() - movedAtMs;
+  }
+
+  /** See `Pulse.tellLoad`. */
+  loadOf(shard: ThreadIndex): number {
+    if (this.shards[shard]!.movedAtMs === undefined) return 0;
+    return Atomics.load(this.words, shard * strideWords + pulseWord.loadPermille) / 1000;
+  }
+
+  /** Whether a shard has given no sign of life for a while. */
+  get isAnyLate(): boolean {
+    return this.shards.some(({ isLate }) => isLate);
   }
 
   /** To be called every `limits.pulseIntervalMs`. */

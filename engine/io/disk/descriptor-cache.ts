@@ -8,7 +8,7 @@ import type { RealFile } from './real-file.ts';
  * descriptor that wrote. If all have operations in flight, the budget is exceeded by what the operation queues allow.
  */
 export class DescriptorCache {
-  readonly #maxOpen: number;
+  #maxOpen: number;
   readonly #clean = new RecencyList();
   readonly #dirty = new RecencyList();
   /** How many files have lent ranges, which last as long as slow readers take. */
@@ -17,6 +17,12 @@ export class DescriptorCache {
   constructor(maxOpen: number) {
     assert(maxOpen >= 1, 'a descriptor budget of at least one');
     this.#maxOpen = maxOpen;
+  }
+
+  /** Closes descriptors beyond a budget that has become smaller. */
+  shrinkTo(maxOpen: number): void {
+    this.#maxOpen = Math.min(this.#maxOpen, Math.max(1, maxOpen));
+    this.#evictExcess(null);
   }
 
   get openCount(): number {
@@ -40,7 +46,11 @@ export class DescriptorCache {
   add(file: RealFile): void {
     assert(file.listed === null && file.fd >= 0, 'an open file that is not yet in the cache');
     this.#listOf(file).push(file);
-    while (this.openCount > this.#maxOpen && this.evictOne(file)) {
+    this.#evictExcess(file);
+  }
+
+  #evictExcess(except: RealFile | null): void {
+    while (this.openCount > this.#maxOpen && this.evictOne(except)) {
       // Each round closes one descriptor.
     }
   }

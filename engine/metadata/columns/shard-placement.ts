@@ -16,7 +16,7 @@ export type Slot = number;
 export const slotState = { settled: 0, draining: 1, inTransit: 2 } as const;
 type SlotState = (typeof slotState)[keyof typeof slotState];
 
-const word = { homeShards: 0, runningShards: 1, shardsInUse: 2, version: 3, slots: 16 } as const;
+const word = { homeShards: 0, runningShards: 1, shardsInUse: 2, version: 3, handoffs: 4, slots: 16 } as const;
 const stateBits = 2;
 const stateMask = (1 << stateBits) - 1;
 /** The entry of a slot that has never left its home shard. */
@@ -66,6 +66,15 @@ export class ShardPlacement {
   set shardsInUse(count: number) {
     assert(count >= this.homeShards && count <= this.runningShards, 'placement: only running shards can be in use');
     Atomics.store(this.words, word.shardsInUse, count);
+  }
+
+  /** How many times a slot has changed its owner. */
+  get handoffs(): number {
+    return Atomics.load(this.words, word.handoffs);
+  }
+
+  countHandoffs(slots: number): void {
+    Atomics.add(this.words, word.handoffs, slots);
   }
 
   /** Grows with every change of a slot. A plain read is enough, because a handoff synchronizes through the rings. */

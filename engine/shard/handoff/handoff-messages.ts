@@ -5,12 +5,14 @@ import type { ReleasedReplicas } from '../../replica/replica-handoff.ts';
 export interface Flow {
   /** `Peer.id`; `noConnection` for the work of a follower. */
   readonly connection: number;
+  /** `noSlot` for the work of a request as such. */
   readonly slot: Slot;
   /** In bytes: see `scalingLimits.requestBytes`. */
   readonly cost: number;
 }
 
 export const noConnection = -1;
+export const noSlot = -1;
 
 /** From the coordinator to a shard. */
 export type HandoffCommand =

@@ -7,7 +7,7 @@ import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts'
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { Questions } from '../partitions/questions.ts';
-import { type Flow, type HandoffCommand, type HandoffReport, noConnection } from './handoff-messages.ts';
+import { type Flow, type HandoffCommand, type HandoffReport, noConnection, noSlot } from './handoff-messages.ts';
 import { PlacedQuestions, type PlacedQuestionsOptions } from './placed-questions.ts';
 import { SlotRelease } from './slot-release.ts';
 
@@ -76,7 +76,7 @@ export class ShardHandoffs {
       const { placement } = replicas.metadata;
       const flows: Flow[] = [];
       for (const [connection, costs] of sample.take()) {
-        for (const [row, cost] of costs) flows.push({ connection, slot: placement.slotOfRow(row), cost });
+        for (const [row, cost] of costs) flows.push({ connection, slot: row < 0 ? noSlot : placement.slotOfRow(row), cost });
       }
       done(flows);
     });

@@ -83,7 +83,7 @@ export class ShardReplication {
 
   constructor(parts: ReplicationParts) {
     const { start, environment, config, metrics, cluster } = parts;
-    const { nodeId, shards } = start;
+    const { nodeId } = start;
     const { clock, logger, checksum, connect } = environment;
     this.config = config;
     this.logIn = brokerLogIn(environment, config);
@@ -125,7 +125,7 @@ export class ShardReplication {
     this.fetchers = new ReplicaFetchers({
       ...{ ...route, logger, checksum, brokerEpoch, settings },
       quota: followerQuota,
-      fetchersPerLeader: () => Math.max(1, Math.ceil(config.number('num.replica.fetchers') / shards)),
+      fetchersPerLeader: () => Math.max(1, Math.ceil(config.number('num.replica.fetchers') / shard.metadata.placement.homeShards)),
       canBeHurried: (id) => parts.shard.replicas.sleepers?.followers.isListeningTo(id) === true,
     });
     this.sleep = {

@@ -1,0 +1,199 @@
+import { assert } from '../base/assert.ts';
+import type { ThreadIndex } from '../base/brands.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import { handoffLimits, scalingLimits } from '../base/shard-limits.ts';
+import type { ShardPlacement, Slot } from '../metadata/columns/shard-placement.ts';
+import type { Flow } from '../shard/handoff/handoff-messages.ts';
+import type { Handoffs } from './handoff.ts';
+import { planSplit } from './plan-split.ts';
+
+export interface ShardScalerOptions {
+  readonly placement: ShardPlacement;
+  readonly maxShards: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly handoffs: Pick<Handoffs, 'begin'>;
+  /** The share of one core that the shard has used lately. */
+  loadOf(shard: ThreadIndex): number;
+  /** Starts the thread of the next shard; `running` is called when it has the metadata. */
+  startShard(shard: ThreadIndex): void;
+  /** The answer is a call of `sampled`. */
+  sampleTraffic(shard: ThreadIndex): void;
+  moveConnections(from: ThreadIndex, to: ThreadIndex, ids: readonly number[] | 'all'): void;
+}
+
+interface Sampling {
+  readonly from: ThreadIndex;
+  readonly to: ThreadIndex;
+  readonly flows: Map<ThreadIndex, readonly Flow[]>;
+  readonly shards: number;
+}
+
+/**
+ * Uses as few shards as the load needs (docs/decisions/0008). It is idle, samples traffic, or hands work off.
+ *
+ * Invariants: home shards ≤ shards in use ≤ running shards ≤ `maxShards`. A merge leaves less load than a split needs,
+ * and follows a split by `mergeAfterMs` at the earliest, so the two do not alternate.
+ */
+export class ShardScaler {
+  private readonly options: ShardScalerOptions;
+  private state: 'idle' | 'handingOff' | Sampling = 'idle';
+  private isStarting = false;
+  /** The number of threads that the last look wanted. */
+  private wantedShards = 0;
+  /** By shard: it takes part in no split before this time. */
+  private readonly restsUntilMs: number[] = [];
+  /** Since when the last shard in use could have been merged into another. */
+  private calmSinceMs = Number.POSITIVE_INFINITY;
+  /** Shards that are no longer in use but have kept slots, with the time of the next try. */
+  private readonly unemptied = new Map<ThreadIndex, number>();
+  private whenStopped: (() => void) | undefined;
+
+  constructor(options: ShardScalerOptions) {
+    this.options = options;
+  }
+
+  /** To be called a few times a second. */
+  look(): void {
+    if (this.whenStopped !== undefined) return;
+    const { placement, loadOf, clock } = this.options;
+    const loads = Array.from({ length: placement.runningShards }, (_, shard) => loadOf(shard));
+    const nowMs = clock.monotonicMs();
+    this.prestart(loads);
+    if (this.state === 'idle' && !this.split(loads, nowMs)) this.merge(loads, nowMs);
+  }
+
+  running(shard: ThreadIndex): void {
+    const { placement } = this.options;
+    assert(this.isStarting && shard === placement.runningShards, 'scaler: shards start one after the other');
+    placement.runningShards = shard + 1;
+    this.isStarting = false;
+    this.tellIfStopped();
+  }
+
+  /** A shard that dies has sampled nothing. */
+  sampled(shard: ThreadIndex, flows: readonly Flow[]): void {
+    const { state } = this;
+    if (typeof state === 'string' || shard >= state.shards) return;
+    state.flows.set(shard, flows);
+    if (state.flows.size === state.shards) this.carryOut(state);
+  }
+
+  /** Begins nothing more, and calls back when nothing is under way. */
+  stop(stopped: () => void): void {
+    this.whenStopped = stopped;
+    if (typeof this.state !== 'string') this.state = 'idle';
+    this.tellIfStopped();
+  }
+
+  private tellIfStopped(): void {
+    if (this.state === 'idle' && !this.isStarting) this.whenStopped?.();
+  }
+
+  /** Each busy shard needs one that could take half of its work. A moderate load must last for two looks. */
+  private prestart(loads: readonly number[]): void {
+    const { placement, maxShards, startShard } = this.options;
+    const inUse = loads.slice(0, placement.shardsInUse);
+    const busy = loads.filter((load) => load >= scalingLimits.prestartLoad).length;
+    const spare = inUse.filter((load) => load < scalingLimits.spareLoad).length;
+    const wanted = Math.min(maxShards, inUse.length + busy - spare);
+    const isUrgent = loads.some((load) => load >= scalingLimits.splitLoad);
+    const isWanted = wanted > loads.length && (isUrgent || this.wantedShards > loads.length);
+    this.wantedShards = wanted;
+    if (!isWanted || this.isStarting) return;
+    this.isStarting = true;
+    startShard(loads.length);
+  }
+
+  private split(loads: readonly number[], nowMs: number): boolean {
+    const { placement, sampleTraffic } = this.options;
+    const { shardsInUse } = placement;
+    const rested = [...loads.keys()].filter((shard) => nowMs >= (this.restsUntilMs[shard] ?? 0));
+    rested.sort((a, b) => loads[a]! - loads[b]!);
+    const from = rested.at(-1);
+    if (from === undefined || loads[from]! < scalingLimits.splitLoad) return false;
+    const to = rested.find((shard) => shard < shardsInUse && loads[shard]! < scalingLimits.spareLoad) ?? shardsInUse;
+    if (to === from || to === loads.length) return false;
+    this.state = { from, to, flows: new Map(), shards: loads.length };
+    for (const shard of loads.keys()) sampleTraffic(shard);
+    return true;
+  }
+
+  private carryOut({ from, to, flows }: Sampling): void {
+    const { placement, clock, logger, moveConnections } = this.options;
+    const split = planSplit(flows, from, (slot) => placement.ownerOf(slot));
+    if (split === undefined) {
+      this.restsUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
+      this.state = 'idle';
+      return;
+    }
+    placement.shardsInUse = Math.max(placement.shardsInUse, to + 1);
+    this.unemptied.delete(to);
+    this.calmSinceMs = Number.POSITIVE_INFINITY;
+    const connections = split.connections.length;
+    if (connections > 0) moveConnections(from, to, split.connections);
+    this.handOff(from, to, split.slots, (slots) => {
+      if (slots + connections === 0) this.restsUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
+      else logger.info({ from, to, slots, connections, shardsInUse: placement.shardsInUse }, 'a busy shard handed off work');
+    });
+  }
+
+  private merge(loads: readonly number[], nowMs: number): void {
+    const { placement, logger } = this.options;
+    const last = placement.shardsInUse - 1;
+    const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last);
+    this.calmSinceMs = to === undefined ? Number.POSITIVE_INFINITY : Math.min(this.calmSinceMs, nowMs);
+    if (to === undefined || nowMs - this.calmSinceMs < scalingLimits.mergeAfterMs) {
+      this.retryUnemptied(loads, nowMs);
+      return;
+    }
+    if (nowMs < (this.restsUntilMs[to] ?? 0) || nowMs < (this.restsUntilMs[last] ?? 0)) return;
+    placement.shardsInUse = last;
+    logger.info({ from: last, to, shardsInUse: last }, 'a shard is no longer needed');
+    this.empty(last, to);
+  }
+
+  private retryUnemptied(loads: readonly number[], nowMs: number): void {
+    for (const [from, dueMs] of this.unemptied) {
+      const to = nowMs < dueMs ? undefined : partnerOf(from, loads, this.options.placement.shardsInUse);
+      if (to === undefined) continue;
+      this.empty(from, to);
+      return;
+    }
+  }
+
+  private empty(from: ThreadIndex, to: ThreadIndex): void {
+    const { placement, clock, moveConnections } = this.options;
+    const slots = placement.slotsHandedTo(from);
+    moveConnections(from, to, 'all');
+    this.handOff(from, to, slots, (moved) => {
+      if (moved === slots.length) this.unemptied.delete(from);
+      else this.unemptied.set(from, clock.monotonicMs() + scalingLimits.mergeAfterMs);
+    });
+  }
+
+  /** In parts, because metadata is not published during a handoff. */
+  private handOff(from: ThreadIndex, to: ThreadIndex, slots: readonly Slot[], done: (moved: number) => void): void {
+    const { handoffs, clock } = this.options;
+    this.state = 'handingOff';
+    const next = (at: number, moved: number): void => {
+      if (at < slots.length && this.whenStopped === undefined) {
+        const end = at + handoffLimits.slotsAtOnce;
+        handoffs.begin(from, to, slots.slice(at, end), (more) => next(end, moved + more));
+        return;
+      }
+      for (const shard of [from, to]) this.restsUntilMs[shard] = clock.monotonicMs() + scalingLimits.settleMs;
+      this.state = 'idle';
+      done(moved);
+      this.tellIfStopped();
+    };
+    next(0, 0);
+  }
+}
+
+/** The least busy of the first `count` shards, if it can take all the work of `shard`. */
+function partnerOf(shard: ThreadIndex, loads: readonly number[], count: number): ThreadIndex | undefined {
+  const least = Math.min(...loads.slice(0, count));
+  return least + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(least) : undefined;
+}

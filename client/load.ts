@@ -21,9 +21,19 @@ export interface LoadRates extends Traffic {
   readonly busy: number;
   readonly requests: number;
   readonly connections: number;
+  readonly shards: readonly ShardRates[];
+  /** Handoffs of partitions between shards since the start of the broker. */
+  readonly handoffs: number;
   readonly partitions: readonly PartitionTraffic[];
   readonly clients: readonly ClientTraffic[];
   readonly groups: readonly GroupTotals[];
+}
+
+export interface ShardRates {
+  readonly shard: number;
+  readonly busy: number;
+  readonly requests: number;
+  readonly connections: number;
 }
 
 /** The counters of one broker. Null: it is Apache Kafka or an older Millrace. Throws KafkaError and NoAnswer. */
@@ -53,7 +63,7 @@ export async function measureLoad(
 
 /** The rates between two readings of one broker. */
 export function loadRates(before: BrokerLoad, after: BrokerLoad): LoadRates {
-  const shards = after.shards.flatMap((shard, at) => (shard === null ? [] : [shardRates(before.shards[at], shard)]));
+  const shards = after.shards.flatMap((shard, at) => (shard === null ? [] : [{ shard: at, ...shardRates(before.shards[at], shard) }]));
   const sum = (key: 'busy' | 'requests' | 'connections'): number => shards.reduce((all, one) => all + one[key], 0);
   const clients = addUp(
     shards.flatMap((shard) => shard.clients),
@@ -63,6 +73,8 @@ export function loadRates(before: BrokerLoad, after: BrokerLoad): LoadRates {
     busy: Math.min(1, sum('busy') / Math.max(1, shards.length)),
     requests: sum('requests'),
     connections: sum('connections'),
+    shards: shards.map(({ shard, busy, requests, connections }) => ({ shard, busy, requests, connections })),
+    handoffs: after.handoffs ?? 0,
     bytesIn: clients.reduce((all, { bytesIn }) => all + bytesIn, 0),
     bytesOut: clients.reduce((all, { bytesOut }) => all + bytesOut, 0),
     partitions: addUp(

@@ -84,8 +84,8 @@ export function overviewOf(readings: readonly BrokerReading[]): Omit<Overview, '
   return {
     brokers: readings.map(({ node, address, rates }) => {
       if (typeof rates === 'string') return { node, address, load: null, problem: rates };
-      const { busy, requests, connections, bytesIn, bytesOut } = rates;
-      return { node, address, load: { busy, requests, connections, bytesIn, bytesOut }, problem: null };
+      const { partitions: _partitions, clients: _clients, groups: _groups, ...load } = rates;
+      return { node, address, load, problem: null };
     }),
     // A partition that consumers also read from followers is shown with the broker that takes its records.
     partitions: addUp(

@@ -5,6 +5,7 @@ import { Reader } from '../protocol/reader.ts';
 import type { Quotas } from '../security/quotas.ts';
 import type { ApiHandler } from './api.ts';
 import type { LostClients } from './lost-clients.ts';
+import type { TrafficSample } from './traffic-sample.ts';
 import { type ExchangePort, isProtocolError, type Peer, Request, readClientId, readRequestHeader } from './request.ts';
 
 /** What the dispatcher needs from a connection. */
@@ -22,6 +23,7 @@ export interface DispatchOptions {
   readonly quotas?: Quotas;
   /** Absent on listeners that have no topics. */
   readonly lostClients?: LostClients | undefined;
+  readonly trafficSample?: TrafficSample;
 }
 
 /** The only requests that a client may send before it has authenticated. */
@@ -90,7 +92,8 @@ export class Dispatcher {
     const clientId = readClientId(reader, api.requestHeaderVersion(version));
     const request = new Request(exchange, connection.peer, api, version, correlationId, clientId, reader.position);
     if (connection.peer.hasArrived === false) this.options.lostClients?.started(request);
-    const { quotas } = this.options;
+    const { quotas, trafficSample } = this.options;
+    if (trafficSample?.isRecording === true) trafficSample.note(connection.peer.id, -1, 0);
     const resume = (): void => connection.proceed();
     return quotas?.has('request_percentage') === true
       ? startTimed(row, request, resume, quotas)

@@ -1,5 +1,6 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { scalingLimits } from '../base/shard-limits.ts';
+import type { FetchTarget } from './ports.ts';
 
 /** Which connection causes how much work in which partition. It is recorded only briefly, before a shard is split. */
 export class TrafficSample {
@@ -13,6 +14,12 @@ export class TrafficSample {
     const cost = known?.get(row);
     if (cost === undefined && this.size++ >= scalingLimits.sampledFlows) return;
     this.costs.set(connection, (known ?? new Map()).set(row, (cost ?? 0) + bytes + scalingLimits.requestBytes));
+  }
+
+  noteFetch(connection: number, targets: readonly (FetchTarget | undefined)[]): void {
+    for (const target of targets) {
+      if (target?.records !== undefined) this.note(connection, target.row, target.records.lengthBytes);
+    }
   }
 
   /** Ends the recording, and returns the costs by connection and partition. */

@@ -15,6 +15,7 @@ import {
   SharedMetadata,
   SharedMetadataWriter,
 } from '../metadata/columns/shared-metadata.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration, hasDirectoryAssignment } from '../metadata/record-versions.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
@@ -100,6 +101,10 @@ export class BrokerSide {
   /** The image offset that all shards have applied, -1 for none. */
   get publishedOffset(): Offset {
     return this.publisher.publishedOffset;
+  }
+
+  get placement(): ShardPlacement {
+    return this.shared.placement;
   }
 
   get lacksController(): boolean {

@@ -1,3 +1,4 @@
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Controller } from '../controller/controller.ts';
@@ -38,6 +39,8 @@ export interface ObservedParts {
   readonly image: MetadataImage;
   readonly publishedOffset: () => number;
   readonly lacksController: () => boolean;
+  /** Absent on a node that is no broker. */
+  readonly placement?: ShardPlacement | undefined;
 }
 
 /** Writes the node's state to shared memory, and runs the thread that serves it as metrics. */
@@ -190,18 +193,22 @@ export class NodeObserver {
     cells.set('lacksController', parts.lacksController());
     cells.set('minInsyncReplicas', this.topicDefault(image, 'min.insync.replicas'));
     cells.set('retentionBytes', this.topicDefault(image, 'log.retention.bytes'));
-    this.lookAtShards();
+    if (parts.placement !== undefined) this.lookAtShards(parts.placement);
     cells.set('writtenAtMs', sharedMs());
   }
 
-  private lookAtShards(): void {
+  private lookAtShards({ runningShards, shardsInUse, handoffs }: ShardPlacement): void {
     const { shards, failures } = this.options;
-    for (let shard = 0; shard < shards; shard++) {
+    for (let shard = 0; shard < runningShards; shard++) {
       const lateMs = failures.watch.silentMs(shard);
       this.cells.setOfShard(shard, 'isAlive', lateMs !== undefined);
       this.cells.setOfShard(shard, 'lateMs', lateMs ?? 0);
       this.cells.setOfShard(shard, 'deaths', failures.deathsOf(shard));
+      this.cells.setOfShard(shard, 'load', failures.watch.loadOf(shard));
     }
+    this.cells.set('unstartedShards', shards - runningShards);
+    this.cells.set('shardsInUse', shardsInUse);
+    this.cells.set('handoffs', handoffs);
   }
 
   /** The current value for topics that have none of their own. */

@@ -188,7 +188,7 @@ export class Node {
     const { controller, raft, image } = metadata;
     const publishedOffset = (): number => broker?.publishedOffset ?? image.committed.offset;
     const lacksController = (): boolean => broker?.lacksController ?? false;
-    observer.watch({ controller, raft, image, publishedOffset, lacksController });
+    observer.watch({ controller, raft, image, publishedOffset, lacksController, placement: broker?.placement });
     const { isAlone } = metadata;
     // Without the other nodes there is no leader, and without a leader this node cannot start.
     if (!isAlone) await metadata.listen(observer.metrics);

@@ -164,7 +164,11 @@ process_open_fds | gauge | | Open file descriptors.
 process_max_fds | gauge | | The limit of open file descriptors.
 process_start_time_seconds | gauge | | When the process started, in seconds since 1970.
 millrace_build | info | version, node_id, cluster_id | The version that runs, with the ids of its node and cluster.
-millrace_shards | gauge | | Number of shards.
+millrace_shards | gauge | | Number of shards whose threads run.
+millrace_shards_max | gauge | | Number of shards that the node may use.
+millrace_shards_in_use | gauge | | Number of shards that get connections and partitions now.
+millrace_shard_handoffs_total | counter | | How often partitions were handed from one shard to another. Partitions that share a hash slot count as one.
+millrace_shard_load | gauge | shard | Share of one core (0 to 1) that the shard used in the last quarter of a second.
 millrace_shard_busy_seconds_total | counter | shard | Time in which the shard's event loop had something to do.
 millrace_shard_idle_seconds_total | counter | shard | Time in which the shard's event loop waited.
 millrace_shard_late_seconds | gauge | shard | Time since the shard's last sign of life. It gives one four times a second.

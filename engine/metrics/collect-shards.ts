@@ -8,13 +8,18 @@ import {
 } from './cell-layout.ts';
 import { sumScalar } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
-import type { MetricsSource } from './metrics-source.ts';
+import { type MetricsSource, runningShards } from './metrics-source.ts';
 import type { Sums } from './recent.ts';
 import { sumKey } from './thread-sums.ts';
 
 export function collectShards(out: Exposition, source: MetricsSource, sums: Sums): void {
   const { node } = source;
-  out.single('millrace_shards', source.shards);
+  out.single('millrace_shards', runningShards(source));
+  out.single('millrace_shards_max', source.shards);
+  out.single('millrace_shards_in_use', node.get('shardsInUse'));
+  out.single('millrace_shard_handoffs_total', node.get('handoffs'));
+  out.begin('millrace_shard_load');
+  eachShard(source, (shard) => out.sample(node.ofShard(shard, 'load'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
   counter(out, source, 'millrace_shard_idle_seconds_total', 'idleMs', 1 / 1000);
   out.begin('millrace_shard_late_seconds');
@@ -112,8 +117,8 @@ function eachListener(
   });
 }
 
-function eachShard({ threads, shards }: MetricsSource, visit: (shard: number, cells: Float64Array) => void): void {
-  for (let shard = 0; shard < shards; shard++) visit(shard, threads[shard]!);
+function eachShard(source: MetricsSource, visit: (shard: number, cells: Float64Array) => void): void {
+  for (let shard = 0; shard < runningShards(source); shard++) visit(shard, source.threads[shard]!);
 }
 
 function counter(out: Exposition, source: MetricsSource, metric: string, name: CounterName, factor: number): void {

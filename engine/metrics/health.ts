@@ -1,5 +1,5 @@
 import { limits } from '../base/limits.ts';
-import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
+import { type MetricsMoment, type MetricsSource, runningShards } from './metrics-source.ts';
 import { brokerState } from './node-cells.ts';
 
 export interface Health {
@@ -23,7 +23,7 @@ const noController = 'no active controller answers this broker: check that most 
 /** Whether clients can be served. An offline log directory only stops its own partitions, not the node. */
 export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
   const { node, directories } = source;
-  const shards = Array.from({ length: source.shards }, (_, shard) => ({
+  const shards = Array.from({ length: runningShards(source) }, (_, shard) => ({
     shard,
     isAlive: node.ofShard(shard, 'isAlive') === 1,
     lateMs: Math.round(node.ofShard(shard, 'lateMs')),

@@ -12,6 +12,7 @@ export interface MetricsSource {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly version: string;
+  /** The most shards that the node may have: see `runningShards`. */
   readonly shards: number;
   /** Cells of the shards, then of the coordinator. */
   readonly threads: readonly Float64Array[];
@@ -34,6 +35,10 @@ export interface MetricsSource {
   readonly tier?: () => TierReport | undefined;
   /** Absent unless metrics are exported over OTLP. */
   readonly exports: { sent: number; failed: number } | undefined;
+}
+
+export function runningShards({ shards, node }: Pick<MetricsSource, 'shards' | 'node'>): number {
+  return shards - node.get('unstartedShards');
 }
 
 /** Bytes a second of throttled replication (KIP-73). */

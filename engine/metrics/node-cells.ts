@@ -30,9 +30,13 @@ const nodeFields = [
   /** The values for topics that have none of their own. */
   'minInsyncReplicas',
   'retentionBytes',
+  /** Shards that the node may have, but has not needed so far. */
+  'unstartedShards',
+  'shardsInUse',
+  'handoffs',
 ] as const;
 
-const shardFields = ['lateMs', 'isAlive', 'deaths'] as const;
+const shardFields = ['lateMs', 'isAlive', 'deaths', 'load'] as const;
 
 export type NodeField = (typeof nodeFields)[number];
 export type ShardField = (typeof shardFields)[number];

@@ -47,6 +47,8 @@ export interface ShardLoad {
 export interface BrokerLoad {
   /** Null for a shard that died meanwhile. */
   readonly shards: readonly (ShardLoad | null)[];
+  /** Since the start of the node. Absent in release 0.4.0. */
+  readonly handoffs?: number;
 }
 
 /**

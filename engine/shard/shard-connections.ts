@@ -30,12 +30,12 @@ export interface ConnectionParts {
 
 /** Makes a shard's connections, with their limits and the handlers of their requests. */
 export function shardConnections(parts: ConnectionParts): Connections {
-  const { start, config, access, shortage, services, memory, metrics, pulse, requestTurn } = parts;
+  const { config, access, shortage, services, memory, metrics, pulse, requestTurn } = parts;
   const { clock, clientLog: logger, random } = parts.environment;
-  const { lostClients, quotas } = services;
+  const { lostClients, quotas, trafficSample } = services;
   return new Connections({
     memory,
-    dispatcher: new Dispatcher({ rows: brokerHandlers(services), logger, lostClients, quotas }),
+    dispatcher: new Dispatcher({ rows: brokerHandlers(services), logger, lostClients, quotas, trafficSample }),
     clock,
     logger,
     metrics,

@@ -196,6 +196,8 @@ class ServedProduce extends ProduceCall {
   private enter(result: PartitionResult, shard: number, from: number, length: number): void {
     result.entry = this.add(shard, result.row, result.topicGeneration, from, length);
     this.routed = added(this.routed, result);
+    const { trafficSample } = this.services;
+    if (trafficSample.isRecording) trafficSample.note(this.request.peer.id, result.row, length);
   }
 
   get isInTransaction(): boolean {

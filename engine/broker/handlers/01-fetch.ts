@@ -361,6 +361,7 @@ function answer(
   for (const target of targets) if (target !== undefined) count(services, target, context.reader);
   services.watch?.traffic?.countFetch(request, targets);
   noteHome(request, context, targets);
+  if (services.trafficSample.isRecording) services.trafficSample.noteFetch(request.peer.id, targets);
   const fetched = targets.filter((target): target is FetchTarget => target?.records !== undefined);
   for (const target of fetched) {
     const { lengthBytes, lent } = target.records!;

@@ -84,15 +84,16 @@ export class ShardWatch implements WatchServices {
   }
 
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
+    const { placement } = this.shard.metadata;
     const shards: (ShardLoad | null)[] = Array.from(
-      { length: this.shard.metadata.placement.runningShards },
+      { length: placement.runningShards },
       () => null,
     );
     let left = shards.length;
     for (const shard of shards.keys()) {
       this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
         shards[shard] = (load as ShardLoad | undefined) ?? null;
-        if (--left === 0) answered({ shards });
+        if (--left === 0) answered({ shards, handoffs: placement.handoffs });
       });
     }
   }

@@ -59,6 +59,7 @@ export class EmbeddedNode {
         'log.dirs': directory,
         'num.io.threads': '2',
         'millrace.shards.max': '8',
+        'millrace.shards.min': '8',
         // The coordinator shares its thread with the test, which may keep it from its heartbeats.
         'broker.session.timeout.ms': '60000',
         'offsets.topic.replication.factor': '1',

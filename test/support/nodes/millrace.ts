@@ -255,5 +255,6 @@ export function plainProperties(port: number, controllerPort: number, directory:
     // Whatever the machine has: most partitions are another shard's than the connection's.
     'num.io.threads': '2',
     'millrace.shards.max': '8',
+    'millrace.shards.min': '8',
   };
 }

@@ -63,7 +63,9 @@ export async function measureLoad(
 
 /** The rates between two readings of one broker. */
 export function loadRates(before: BrokerLoad, after: BrokerLoad): LoadRates {
-  const shards = after.shards.flatMap((shard, at) => (shard === null ? [] : [{ shard: at, ...shardRates(before.shards[at], shard) }]));
+  const shards = after.shards.flatMap((shard, at) =>
+    shard === null ? [] : [{ shard: at, ...shardRates(before.shards[at], shard) }],
+  );
   const sum = (key: 'busy' | 'requests' | 'connections'): number => shards.reduce((all, one) => all + one[key], 0);
   const clients = addUp(
     shards.flatMap((shard) => shard.clients),

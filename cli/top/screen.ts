@@ -74,7 +74,9 @@ function tablesOf({ brokers, partitions, clients, groups }: Overview): Table[] {
 
 /** The busiest first. A broker with one shard has all its figures in its own row. */
 function shardTable(brokers: Overview['brokers']): Table[] {
-  const sharded = brokers.flatMap(({ node, load }) => (load !== null && load.shards.length > 1 ? [{ node, ...load }] : []));
+  const sharded = brokers.flatMap(({ node, load }) =>
+    load !== null && load.shards.length > 1 ? [{ node, ...load }] : [],
+  );
   if (sharded.length === 0) return [];
   const shards = sharded.flatMap(({ node, shards: own }) => own.map((shard) => ({ ...shard, node })));
   const handoffs = sharded.reduce((sum, broker) => sum + broker.handoffs, 0);
@@ -83,7 +85,9 @@ function shardTable(brokers: Overview['brokers']): Table[] {
     .map(({ node, shard, requests, busy, connections }) => {
       return [countText(requests), `${Math.round(100 * busy)}%`, countText(connections), String(node), String(shard)];
     });
-  return [{ figures: ['REQUESTS/S', 'BUSY', 'CONNS', 'BROKER'], name: `SHARD, handoffs: ${countText(handoffs)}`, rows }];
+  return [
+    { figures: ['REQUESTS/S', 'BUSY', 'CONNS', 'BROKER'], name: `SHARD, handoffs: ${countText(handoffs)}`, rows },
+  ];
 }
 
 function rowText(cells: readonly string[]): string {

@@ -5,8 +5,8 @@ import { Reader } from '../protocol/reader.ts';
 import type { Quotas } from '../security/quotas.ts';
 import type { ApiHandler } from './api.ts';
 import type { LostClients } from './lost-clients.ts';
-import type { TrafficSample } from './traffic-sample.ts';
 import { type ExchangePort, isProtocolError, type Peer, Request, readClientId, readRequestHeader } from './request.ts';
+import type { TrafficSample } from './traffic-sample.ts';
 
 /** What the dispatcher needs from a connection. */
 export interface DispatchedConnection {

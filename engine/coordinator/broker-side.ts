@@ -9,13 +9,13 @@ import { systemClock } from '../io/clock.ts';
 import { DirectoryState } from '../io/disk/directory-state.ts';
 import { randomHex } from '../io/random.ts';
 import { assignedDirectoryIndex, isAnyDirectoryGone } from '../metadata/columns/assigned-directory.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import {
   type MetadataDescription,
   type SegmentMessage,
   SharedMetadata,
   SharedMetadataWriter,
 } from '../metadata/columns/shared-metadata.ts';
-import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration, hasDirectoryAssignment } from '../metadata/record-versions.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';

@@ -1,8 +1,8 @@
-import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Controller } from '../controller/controller.ts';
 import { sharedMs } from '../io/clock.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { MetadataDescription, SegmentMessage } from '../metadata/columns/shared-metadata.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';

@@ -3,6 +3,7 @@ import { ControllerRegistration } from '../controller-access/channel/controller-
 import { systemClock } from '../io/clock.ts';
 import type { DirectoryLock } from '../io/directory-lock.ts';
 import { probeBind, supportsReusePort } from '../io/net/bind-probe.ts';
+import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import { SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration } from '../metadata/record-versions.ts';
@@ -14,6 +15,7 @@ import type { ShardStats } from '../shard/shard-stats.ts';
 import { BrokerSide } from './broker-side.ts';
 import { mayFormat } from './first-start.ts';
 import { gatewayThread } from './gateway-thread.ts';
+import type { Handoffs } from './handoff.ts';
 import type { HttpThread } from './http-thread.ts';
 import { type NodeDirectory, openDirectories, readCleanShutdown } from './log-directories.ts';
 import { MetadataSide } from './metadata-side.ts';
@@ -88,6 +90,15 @@ export class Node {
   /** What users ask first; known once the node has started. */
   get facts(): { clusterId: string; shards: number; directories: readonly NodeDirectory[] } {
     return { clusterId: this.metadata.clusterId, shards: this.shards, directories: this.directories };
+  }
+
+  /** The handoffs between shards, which tests begin at will. Undefined before a broker has started. */
+  get handoffs(): Handoffs | undefined {
+    return this.broker?.threads.handoffs;
+  }
+
+  get placement(): ShardPlacement | undefined {
+    return this.broker?.placement;
   }
 
   /** What each shard holds and waits for. */
@@ -188,7 +199,7 @@ export class Node {
     const { controller, raft, image } = metadata;
     const publishedOffset = (): number => broker?.publishedOffset ?? image.committed.offset;
     const lacksController = (): boolean => broker?.lacksController ?? false;
-    observer.watch({ controller, raft, image, publishedOffset, lacksController, placement: broker?.placement });
+    observer.watch({ controller, raft, image, publishedOffset, lacksController, placement: this.placement });
     const { isAlone } = metadata;
     // Without the other nodes there is no leader, and without a leader this node cannot start.
     if (!isAlone) await metadata.listen(observer.metrics);

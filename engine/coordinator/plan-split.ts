@@ -1,5 +1,5 @@
 import type { ThreadIndex } from '../base/brands.ts';
-import { type Slot } from '../metadata/columns/shard-placement.ts';
+import type { Slot } from '../metadata/columns/shard-placement.ts';
 import { type Flow, noConnection, noSlot } from '../shard/handoff/handoff-messages.ts';
 
 /** What a busy shard gives to another. */
@@ -81,7 +81,8 @@ function groupsOf(units: readonly Unit[]): Unit[][] {
   for (const first of left) {
     const group = [first];
     left.delete(first);
-    for (const { partners } of group) for (const partner of partners.keys()) if (left.delete(partner)) group.push(partner);
+    for (const { partners } of group)
+      for (const partner of partners.keys()) if (left.delete(partner)) group.push(partner);
     groups.push(group);
   }
   return groups;

@@ -135,7 +135,11 @@ export class ShardScaler {
     if (connections > 0) moveConnections(from, to, split.connections);
     this.handOff(from, to, split.slots, (slots) => {
       if (slots + connections === 0) this.restsUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
-      else logger.info({ from, to, slots, connections, shardsInUse: placement.shardsInUse }, 'a busy shard handed off work');
+      else
+        logger.info(
+          { from, to, slots, connections, shardsInUse: placement.shardsInUse },
+          'a busy shard handed off work',
+        );
     });
   }
 

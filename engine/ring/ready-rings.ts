@@ -4,7 +4,7 @@ import { doorbellSendersWord } from './layout.ts';
 /** Threads whose indexes differ by a multiple of this share a bit. */
 export const senderBits = 32;
 
-export function senderBitOf(thread: number): number {
+function senderBitOf(thread: number): number {
   return thread % senderBits;
 }
 

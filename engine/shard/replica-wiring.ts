@@ -53,7 +53,13 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
     ...(replication.sleep === undefined ? {} : { sleep: replication.sleep }),
     host: {
       replication: replication.host,
-      moves: moveBounds({ ...start, shards: metadata.placement.homeShards }, self, config, directories.length, parts.cluster),
+      moves: moveBounds(
+        { ...start, shards: metadata.placement.homeShards },
+        self,
+        config,
+        directories.length,
+        parts.cluster,
+      ),
       clock,
       sharedMs: environment.sharedMs,
       checksum,

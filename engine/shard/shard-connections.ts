@@ -42,7 +42,10 @@ export function shardConnections(parts: ConnectionParts): Connections {
     counts: connectionCounts(parts),
     random,
     pulse,
-    requestsAtOnce: Math.max(1, Math.ceil(config.effective.values.number('queued.max.requests') / services.placement.homeShards)),
+    requestsAtOnce: Math.max(
+      1,
+      Math.ceil(config.effective.values.number('queued.max.requests') / services.placement.homeShards),
+    ),
     idleMs: () => config.number('connections.max.idle.ms'),
     isOfBrokers: (listenerName) => config.isOfBrokers(listenerName),
     delayMs: (address) => access.delayMs(address),

@@ -238,7 +238,8 @@ export class Shard {
     this.metrics.add('busyMs', busyMs);
     this.metrics.add('idleMs', idleMs);
     // The first beat covers the start of the thread.
-    if (this.loopToldMs.cpuMs > 0) this.pulse.tellLoad((loop.cpuMs - this.loopToldMs.cpuMs) / Math.max(1, busyMs + idleMs));
+    if (this.loopToldMs.cpuMs > 0)
+      this.pulse.tellLoad((loop.cpuMs - this.loopToldMs.cpuMs) / Math.max(1, busyMs + idleMs));
     this.loopToldMs = loop;
   }
 

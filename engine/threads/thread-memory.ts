@@ -31,7 +31,12 @@ export class ProcessMemory {
   /** How often each thread died. The rings between two threads are renewed when either dies. */
   private readonly deaths: number[];
 
-  constructor(shards: number, ringLimits: RingLimits, shardArena: ArenaLimits | ArenaLimits[], coordinatorArena: ArenaLimits) {
+  constructor(
+    shards: number,
+    ringLimits: RingLimits,
+    shardArena: ArenaLimits | ArenaLimits[],
+    coordinatorArena: ArenaLimits,
+  ) {
     this.threads = shards + 1;
     this.coordinator = shards;
     this.ringLimits = ringLimits;

@@ -6,12 +6,10 @@ import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts'
 import { TlsClient } from '#engine/io/net/tls-client.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { ClientConnection } from '../../client/connection.ts';
 import { defaultSettings } from '../../client/settings.ts';
-import { createTopic, newProducerId } from '../support/clients/calls.ts';
-import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from '../support/clients/messages.ts';
+import { createTopic } from '../support/clients/calls.ts';
+import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { byLength } from '../support/nodes/run-length.ts';
@@ -21,7 +19,6 @@ import { patienceMs, until } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
-const partitions = [0, 1, 2];
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 const rounds = byLength(60, 600);
 /** Long enough for a client that renews at 85 % of it on a busy machine. */
@@ -58,63 +55,6 @@ async function startNode(t: TestContext) {
   return { node, open, port: ports[0]! };
 }
 
-/** An idempotent producer with five requests in flight, and a consumer with a fetch session, on one topic. */
-class Load {
-  isStopping = false;
-  produced = 0;
-  private isProducing = true;
-  private readonly topic: string;
-
-  constructor(topic: string) {
-    this.topic = topic;
-  }
-
-  async produce(connection: ClientConnection, port: number, random: SeededRandom): Promise<void> {
-    const identity = await newProducerId(port);
-    const send = async (sequence: number): Promise<void> => {
-      const value = Buffer.alloc(4 + random.below(random.below(20) === 0 ? 400_000 : 8000), sequence);
-      value.writeInt32BE(sequence);
-      const records = batchOf([value], { ...identity, baseSequence: sequence });
-      const message = produceMessage(partitions.map((partition) => ({ topic: this.topic, partition, records })));
-      const response: ProduceResponse = await connection.call(apiKey.Produce, versions.produce, message);
-      const results = response.responses[0]!.partitionResponses.map((one) => [one.errorCode, Number(one.baseOffset)]);
-      assert.deepEqual(
-        results,
-        partitions.map(() => [0, sequence]),
-      );
-    };
-    const lane = async (): Promise<void> => {
-      while (!this.isStopping) await send(this.produced++);
-    };
-    await Promise.all(Array.from({ length: 5 }, lane));
-    this.isProducing = false;
-  }
-
-  async consume(connection: ClientConnection): Promise<void> {
-    const offsets = new Map(partitions.map((partition) => [partition, 0]));
-    const isBehind = (): boolean => [...offsets.values()].some((offset) => offset < this.produced);
-    for (let sessionId = 0, sessionEpoch = 0; this.isProducing || isBehind(); sessionEpoch++) {
-      const message = { ...fetchMessage(this.topic, offsets, { maxWaitMs: 200 }), sessionId, sessionEpoch };
-      const response: FetchResponse = await connection.call(apiKey.Fetch, versions.fetch, message);
-      assert.equal(response.errorCode, 0);
-      sessionId = response.sessionId;
-      assert.notEqual(sessionId, 0);
-      for (const { partitionIndex, errorCode, records } of response.responses.flatMap((one) => one.partitions)) {
-        assert.equal(errorCode, 0);
-        for (const { offset, value } of recordsIn(records ?? new Uint8Array(0))) {
-          const expected = offsets.get(partitionIndex)!;
-          assert.deepEqual([offset, value.readInt32BE(0)], [expected, expected]);
-          offsets.set(partitionIndex, expected + 1);
-        }
-      }
-    }
-    assert.deepEqual(
-      [...offsets.values()],
-      partitions.map(() => this.produced),
-    );
-  }
-}
-
 /** Commands all connections to one shard, and waits until `count` are there and none is elsewhere. */
 async function gather(node: EmbeddedNode, to: number, count: number): Promise<void> {
   const deadline = performance.now() + patienceMs;
@@ -139,7 +79,7 @@ test('connections move between threads', { skip }, async (t) => {
       // Before they have authenticated, this command has to wait.
       for (let shard = 0; shard < shards; shard++) node.command(shard, { kind: 'moveConnections', to: 0, ids: 'all' });
       if (protocol.startsWith('SASL')) for (const each of [producer, consumer]) await each.logIn(ownLogIn('PLAIN'));
-      const load = new Load(protocol);
+      const load = new OrderedLoad(protocol);
       const move = async (): Promise<void> => {
         await until(() => load.produced > 0, 'the producer has begun');
         for (let round = 0, to = 0; round < rounds && !load.isStopping; round++) {

@@ -76,7 +76,8 @@ export class ShardHandoffs {
       const { placement } = replicas.metadata;
       const flows: Flow[] = [];
       for (const [connection, costs] of sample.take()) {
-        for (const [row, cost] of costs) flows.push({ connection, slot: row < 0 ? noSlot : placement.slotOfRow(row), cost });
+        for (const [row, cost] of costs)
+          flows.push({ connection, slot: row < 0 ? noSlot : placement.slotOfRow(row), cost });
       }
       done(flows);
     });

@@ -125,7 +125,11 @@ export class ShardReplication {
     this.fetchers = new ReplicaFetchers({
       ...{ ...route, logger, checksum, brokerEpoch, settings },
       quota: followerQuota,
-      fetchersPerLeader: () => Math.max(1, Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards)),
+      fetchersPerLeader: () =>
+        Math.max(
+          1,
+          Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards),
+        ),
       canBeHurried: (id) => parts.shard.replicas.sleepers?.followers.isListeningTo(id) === true,
     });
     this.sleep = {

@@ -85,10 +85,7 @@ export class ShardWatch implements WatchServices {
 
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
     const { placement } = this.shard.metadata;
-    const shards: (ShardLoad | null)[] = Array.from(
-      { length: placement.runningShards },
-      () => null,
-    );
+    const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
     let left = shards.length;
     for (const shard of shards.keys()) {
       this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {

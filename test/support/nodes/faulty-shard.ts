@@ -2,14 +2,17 @@
 import { BroadcastChannel, type MessagePort } from 'node:worker_threads';
 import { ProduceRouter } from '#engine/shard/produce/produce-router.ts';
 import type { ShardCommand, ShardTask } from '#engine/shard/shard-task.ts';
+import { Pulse } from '#engine/threads/pulse.ts';
 import runShard from '#workers/shard.ts';
 
 /** What is to become of a shard. */
 export interface Fault {
   readonly shard: number;
-  readonly kind: 'throw' | 'heap' | 'block' | 'throwInRequest';
+  readonly kind: 'throw' | 'heap' | 'block' | 'throwInRequest' | 'load';
   /** Of a block. */
   readonly forMs?: number;
+  /** What the shard reports as its load from now on. */
+  readonly load?: number;
 }
 
 /** A command that the shard is to take as the coordinator's. */
@@ -19,6 +22,8 @@ export interface InjectedCommand {
 }
 
 export const faultChannel = 'millrace-faults';
+
+const { tellLoad } = Pulse.prototype;
 
 export default function faultyShard(task: ShardTask): Promise<void> {
   const channel = new BroadcastChannel(faultChannel);
@@ -32,7 +37,7 @@ export default function faultyShard(task: ShardTask): Promise<void> {
   return runShard(task);
 }
 
-function inflict({ kind, forMs = 0 }: Fault): void {
+function inflict({ kind, forMs = 0, load = 0 }: Fault): void {
   if (kind === 'throw') {
     setImmediate(() => {
       throw new Error('a fault that a test asked for');
@@ -41,6 +46,10 @@ function inflict({ kind, forMs = 0 }: Fault): void {
     overflow();
   } else if (kind === 'block') {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, forMs);
+  } else if (kind === 'load') {
+    Pulse.prototype.tellLoad = function tellGivenLoad(this: Pulse): void {
+      tellLoad.call(this, load);
+    };
   } else {
     const { start } = ProduceRouter.prototype;
     ProduceRouter.prototype.start = () => {

@@ -32,7 +32,7 @@ function setUp(shards: number) {
   };
   const options = {
     tls,
-    shards,
+    shards: () => shards,
     connectionCounts,
     accept: (offer: number) => (offer === gone ? null : offer),
     isAlive: (shard: number) => !dead.has(shard),

@@ -1,0 +1,128 @@
+/** Partitions are handed between real threads under load, and their clients notice nothing. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts';
+import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
+import { ClientConnection } from '../../client/connection.ts';
+import { defaultSettings } from '../../client/settings.ts';
+import { createTopic, readAll } from '../support/clients/calls.ts';
+import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
+import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
+import { byLength } from '../support/nodes/run-length.ts';
+import { patienceMs, until } from '../support/nodes/until.ts';
+import { SeededRandom } from '../support/samples/seeded-random.ts';
+
+const shards = 3;
+const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
+const smallSegments = { configs: { 'segment.bytes': '1048576' } };
+
+function open({ port }: EmbeddedNode): Promise<ClientConnection> {
+  const options = { ...defaultSettings, clientId: 'handoffs', requestTimeoutMs: patienceMs, maxAnswerBytes: 2 ** 30 };
+  return ClientConnection.open({ host: '127.0.0.1', port }, options);
+}
+
+function slotOf({ node }: EmbeddedNode, topic: string, partition: number): number {
+  return node.placement!.slotOf(topicNameHashOfString(topic), partition);
+}
+
+/** Hands a partition to another shard. Resolves with the number of slots that moved. */
+function handOff(embedded: EmbeddedNode, slot: number, random: SeededRandom): Promise<number> {
+  const { placement, handoffs } = embedded.node;
+  const from = placement!.ownerOf(slot);
+  return new Promise((resolve) =>
+    handoffs!.begin(from, (from + 1 + random.below(shards - 1)) % shards, [slot], resolve),
+  );
+}
+
+/** Runs a producer, a consumer and a client that asks for offsets until `meanwhile` has ended. */
+async function underLoad(node: EmbeddedNode, topic: string, meanwhile: () => Promise<void>): Promise<number> {
+  await using producer = await open(node);
+  await using consumer = await open(node);
+  await using asker = await open(node);
+  const load = new OrderedLoad(topic);
+  const ask = async (): Promise<void> => {
+    const asked = partitions.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: 0, timestamp: -1n }));
+    const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions: asked }] };
+    for (let last = 0; !load.isStopping; await sleep(1)) {
+      const response: ListOffsetsResponse = await asker.call(apiKey.ListOffsets, 7, request);
+      const answers = response.topics[0]!.partitions;
+      for (const { errorCode, leaderEpoch } of answers) assert.deepEqual([errorCode, leaderEpoch], [0, 0]);
+      assert.ok(Number(answers[0]!.offset) >= last);
+      last = Number(answers[0]!.offset);
+    }
+  };
+  const stop = (): void => {
+    load.isStopping = true;
+  };
+  const acting = until(() => load.produced > 0, 'the producer has begun').then(meanwhile);
+  const all = [load.produce(producer, node.port, new SeededRandom(7)), load.consume(consumer), ask(), acting];
+  await Promise.all(all.map((each) => each.finally(stop)));
+  return load.produced;
+}
+
+async function assertHasRecords({ port }: EmbeddedNode, topic: string, count: number): Promise<void> {
+  for (const partition of partitions) {
+    const sequences = (await readAll(port, topic, partition)).map((value) => value.readInt32BE(0));
+    assert.deepEqual(sequences, [...Array(count).keys()]);
+  }
+}
+
+test('partitions are handed off between threads', async (t) => {
+  const node = await EmbeddedNode.start(t, { properties: { 'num.io.threads': `${shards}` }, shardDeathsAllowed: 100 });
+  const random = new SeededRandom(1);
+  let produced = 0;
+
+  await t.test('no request fails, and no record is lost or reordered', async () => {
+    await createTopic(node.port, 'moved', partitions.length, smallSegments);
+    const before = resourcesInUse(await node.quietStats());
+    produced = await underLoad(node, 'moved', async () => {
+      for (let moved = 0; moved < byLength(100, 2000); await sleep(random.below(4))) {
+        moved += await handOff(node, slotOf(node, 'moved', random.below(partitions.length)), random);
+      }
+    });
+    assert.deepEqual(resourcesInUse(await node.quietStats()), before);
+    assert.deepEqual([node.deaths(), node.fatal], [0, []]);
+  });
+
+  await t.test('a shard that dies during a handoff loses nothing that was acknowledged', async () => {
+    for (let round = 0; round < byLength(3, 30); round++) {
+      const deaths = node.deaths();
+      await node.inflict({ shard: random.below(shards), kind: 'throw' });
+      while (node.deaths() === deaths)
+        await handOff(node, slotOf(node, 'moved', random.below(partitions.length)), random).then(() => sleep(0));
+      await node.quietStats();
+    }
+    await assertHasRecords(node, 'moved', produced);
+    assert.deepEqual(node.fatal, []);
+  });
+
+  await t.test('a clean shutdown flushes and closes logs that were handed off', async () => {
+    await node.stop();
+    const again = await EmbeddedNode.start(t, { directory: node.directory });
+    await assertHasRecords(again, 'moved', produced);
+    await again.stop();
+  });
+});
+
+test('a node starts with one shard, and adds others for a busy one', { skip }, async (t) => {
+  const node = await EmbeddedNode.start(t, {
+    properties: { 'num.io.threads': `${shards}`, 'millrace.shards.min': '1' },
+  });
+  const placement = node.node.placement!;
+  await node.inflict({ shard: 0, kind: 'load', load: 0 });
+  await createTopic(node.port, 'grown', partitions.length);
+  const owners = (): number[] => partitions.map((partition) => placement.ownerOf(slotOf(node, 'grown', partition)));
+  assert.deepEqual([placement.shardsInUse, owners()], [1, [0, 0, 0]]);
+  await underLoad(node, 'grown', async () => {
+    await node.inflict({ shard: 0, kind: 'load', load: 0.9 });
+    await until(() => owners().includes(1), 'a partition is on the second shard');
+    await createTopic(node.port, 'later', 3000);
+    await node.inflict({ shard: 0, kind: 'load', load: 0 });
+  });
+  assert.ok(placement.shardsInUse >= 2 && placement.handoffs >= 1);
+  assert.deepEqual([node.deaths(), node.fatal], [0, []]);
+});

@@ -75,7 +75,9 @@ function plainProperties(
     // Others may take long to start, where all do at once.
     'initial.broker.registration.timeout.ms': '600000',
     'offsets.topic.replication.factor': '1',
-    ...(of === 'apache' ? {} : { 'millrace.http.listeners': '', 'millrace.metrics.listener': '' }),
+    ...(of === 'apache'
+      ? {}
+      : { 'millrace.http.listeners': '', 'millrace.metrics.listener': '', 'millrace.shards.min': '8' }),
   };
 }
 

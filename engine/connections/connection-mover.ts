@@ -19,8 +19,8 @@ export interface ConnectionMoverOptions {
 
 /** A move that the coordinator has asked for. */
 interface PendingMove {
-  readonly to: number;
-  readonly untilMs: number;
+  to: number;
+  untilMs: number;
   /** Ends the drain, or begins the next one. */
   timer: Timer | undefined;
 }
@@ -47,13 +47,14 @@ export class ConnectionMover {
     const { moves, clock } = this.options;
     const untilMs = clock.monotonicMs() + moveLimits.pendingMs;
     for (const connection of connections) {
-      if (to === moves.self) {
-        this.cancel(connection);
-        continue;
+      const earlier = this.pending.get(connection);
+      if (to === moves.self) this.cancel(connection);
+      // Its timer continues: otherwise repeated commands could pause a connection for ever.
+      else if (earlier !== undefined) Object.assign(earlier, { to, untilMs });
+      else {
+        this.pending.set(connection, { to, untilMs, timer: undefined });
+        this.queued.add(connection);
       }
-      this.forget(connection);
-      this.pending.set(connection, { to, untilMs, timer: undefined });
-      this.queued.add(connection);
     }
     if (!this.willBegin) this.beginSome();
   }

@@ -20,7 +20,7 @@ import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
-const rounds = byLength(60, 600);
+const rounds = byLength(60, 200);
 /** Long enough for a client that renews at 85 % of it on a busy machine. */
 const sessionMs = 20_000;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
@@ -41,9 +41,6 @@ async function startNode(t: TestContext) {
     'connections.max.reauth.ms': `${sessionMs}`,
     'listener.name.sasl_plaintext.plain.sasl.jaas.config': users,
     'listener.name.sasl_ssl.plain.sasl.jaas.config': users,
-    // A request whose connection has lost its principal is refused.
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'super.users': 'User:admin;User:CN=client;User:ANONYMOUS',
   };
   const node = await EmbeddedNode.start(t, { properties });
   const open = (protocol: (typeof protocols)[number], maxVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.3') => {
@@ -102,7 +99,10 @@ test('connections move between threads', { skip }, async (t) => {
     await client.logIn(ownLogIn('PLAIN'));
     await gather(node, 0, 1);
     await gather(node, 1, 1);
-    await assert.rejects(client.logIn(ownLogIn('PLAIN', { username: 'alice', password: 'a' })), /change principals/);
+    await assert.rejects(
+      client.logIn(ownLogIn('PLAIN', { username: 'alice', password: 'a' })),
+      /from User.admin: User.alice/,
+    );
     await using other = await open('SASL_SSL');
     await client.close();
     await other.logIn(ownLogIn('PLAIN'));

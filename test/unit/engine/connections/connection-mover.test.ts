@@ -149,7 +149,10 @@ test('a connection that does not drain is served again, and moves when it has', 
   await pass(1);
   move(0, 1);
   assert.equal(client.isPaused, true);
-  await pass(moveLimits.drainMs);
+  await pass(moveLimits.drainMs - 1);
+  // A repeated command does not prolong the pause.
+  move(0, 1);
+  await pass(1);
   client.send(hello);
   await pass(1);
   assert.deepEqual([client.answers().length, counts()], [2, [1, 0]]);

@@ -24,6 +24,7 @@ import { Publisher } from '../publisher/publisher.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import { DynamicConfigWarnings } from './dynamic-config-warnings.ts';
 import { exitStatus } from './exit.ts';
+import { homeShards } from './home-shards.ts';
 import { LogCheckpoints } from './log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, previousBrokerEpoch, removeCleanShutdown } from './log-directories.ts';
 import { LogFinder } from './log-finder.ts';
@@ -31,7 +32,6 @@ import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
 import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
-import { plannedHomeShards } from './planned-shards.ts';
 import { forgetRunning, markRunning } from './running-marker.ts';
 import { type ShardFacts, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
@@ -71,7 +71,7 @@ export class BrokerSide {
 
   constructor(options: BrokerSideOptions) {
     this.options = options;
-    this.shared = new SharedMetadataWriter(tableLimits, plannedHomeShards(options.node.config));
+    this.shared = new SharedMetadataWriter(tableLimits, homeShards(options.node.config, options.shards));
     this.incarnationId = randomUuid(options.metadata.random);
     const { metadata } = options;
     this.threads = new ShardThreads({

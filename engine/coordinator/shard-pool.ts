@@ -7,7 +7,7 @@ import { takeDescriptor } from '../io/net/hand-over.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../shard/shard-task.ts';
 import { ConnectionRelay } from './connection-relay.ts';
 import type { NodeOptions } from './node-options.ts';
-import { plannedHomeShards, plannedShards } from './planned-shards.ts';
+import { minShards, plannedShards } from './planned-shards.ts';
 
 /** For a package that is loaded when threads are needed: a node for tests has none. */
 const require = createRequire(import.meta.url);
@@ -31,7 +31,7 @@ export interface ShardPoolOptions {
 }
 
 /**
- * Starts a thread for each home shard, without its task. They boot while the node does its first steps, which saves a third
+ * Starts a thread for each shard that is certainly needed, without its task. They boot while the node does its first steps, which saves a third
  * of the start. Undefined for a node that is only a controller.
  */
 export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' | 'shardHeapMb'>): Piscina | undefined {
@@ -42,7 +42,7 @@ export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' |
   // 'sync' would block a thread's event loop between tasks. These tasks never end, and their event loops must run.
   return new Pool({
     filename: shardEntry.href,
-    minThreads: plannedHomeShards(config),
+    minThreads: minShards(config),
     maxThreads: shards,
     idleTimeout: Number.POSITIVE_INFINITY,
     atomics: 'disabled',

@@ -48,18 +48,22 @@ export class Calls {
     if (known === undefined) return;
     this.wanted.delete(row);
     this.entries.push({ ...known, isWanted: false });
-    if (this.entries.length <= 2 * this.wanted.size + sleepLimits.outdatedCalls) return;
+    if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedCalls) this.beginEdition();
+  }
+
+  /** Followers forget this shard's calls and read them again. */
+  private beginEdition(): void {
     this.entries = [...this.wanted.values()];
     this.edition = (this.edition % 0x7fffffff) + 1;
   }
 
   /**
-   * Another shard speaks for these partitions from now on, so no follower may read what this one said about them. All
-   * waits end, because they may not include that shard.
+   * Another shard speaks for these partitions from now on, so followers must forget what this one said about them. A
+   * dismissal would not do, because it could cancel a call of that shard. All waits end, because they may not include it.
    */
   release(rows: ReadonlySet<PartitionRow>): void {
     for (const row of rows) this.wanted.delete(row);
-    this.entries = this.entries.map((entry) => (rows.has(entry.row) ? { ...entry, replicas: [] } : entry));
+    if (this.entries.some(({ row }) => rows.has(row))) this.beginEdition();
     for (const waiter of [...this.waiters]) if (this.waiters.delete(waiter)) waiter.moved();
   }
 

@@ -97,6 +97,26 @@ test('a follower that has read to the end knows exactly its calls, however far i
   assert.ok(cursor().edition > 1, 'the list was written anew');
 });
 
+test('a follower forgets the calls of a shard that has released the partition, but not those of its new owner', () => {
+  const { listener, fields, answer } = listening();
+  answer(nothing);
+  const shards = [new Calls(0, 1), new Calls(1, 1)];
+  const read = (shard: number): void =>
+    answer({ ...nothing, pages: [shards[shard]!.read(2, readCallRequest(fields())!.cursors[shard] ?? noCursor)] });
+  const rows = [0, 1, 2, 3];
+  for (const row of rows) shards[0]!.call(row, nameOf(row), [1, 2]);
+  read(0);
+  shards[0]!.dismiss(0);
+  shards[0]!.release(new Set([0, 1, 2]));
+  shards[1]!.call(2, nameOf(2), [1, 2]);
+  read(1);
+  read(0);
+  assert.deepEqual(
+    rows.map((row) => listener.isCalled(nameOf(row))),
+    [false, false, true, true],
+  );
+});
+
 test('a call ends the wait of its own followers only', () => {
   const calls = new Calls(0, 1);
   const moved: number[] = [];

@@ -2,6 +2,7 @@ import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
+import { handoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
@@ -15,7 +16,14 @@ const seedsThatShowAll = 100;
 /** Each kind has its own runs for the same seeds. */
 export type SeedKind = Pick<
   SimulationOptions,
-  'withData' | 'withTransactions' | 'withDelays' | 'withShares' | 'withTier' | 'withHosts' | 'withDamage'
+  | 'withData'
+  | 'withTransactions'
+  | 'withDelays'
+  | 'withShares'
+  | 'withTier'
+  | 'withHosts'
+  | 'withDamage'
+  | 'withHandoffs'
 >;
 
 export interface SeedsResult {
@@ -69,7 +77,9 @@ function namesToBeSeen({
   withTier,
   withHosts,
   withDamage,
+  withHandoffs,
 }: SeedKind): string[] {
+  if (withHandoffs === true) return [...handoffPaths, ...(withTransactions === true ? transactionHandoffPaths : [])];
   if (withDamage === true) return [...damagePaths];
   if (withHosts === true) return [...hostPaths];
   if (withTier === true) return [...tierPaths];
@@ -100,6 +110,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -14,6 +14,7 @@ import type { SimulationResult } from './simulate.ts';
  * With `--hosts`, alone or beside `--data`, nodes watch each other's hosts, and these vanish or only seem to.
  * With `--damage`, alone or beside `--groups` or `--transactions`, the files of one replica are removed or truncated.
  * With `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails.
+ * With `--handoffs`, alone or beside any of these but `--hosts`, brokers hand partitions from shard to shard.
  */
 const { values } = parseArgs({
   options: {
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     groups: { type: 'boolean', default: false },
     shares: { type: 'boolean', default: false },
     damage: { type: 'boolean', default: false },
+    handoffs: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
@@ -61,7 +63,8 @@ async function shrunk(result: SimulationResult): Promise<void> {
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData = values.data || values.groups || values.delays || values.shares || values.tiered || values.damage;
+const withData =
+  values.data || values.groups || values.delays || values.shares || values.tiered || values.damage || values.handoffs;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
@@ -74,6 +77,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withTier: values.tiered,
   withHosts: values.hosts,
   withDamage: values.damage,
+  withHandoffs: values.handoffs,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

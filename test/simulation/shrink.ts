@@ -2,8 +2,9 @@ import { type SimulationResult, simulate } from './simulate.ts';
 
 /** Leaves out what the failure does not need: one fault after the other, as long as the seed still fails. */
 export async function shrink(failed: SimulationResult): Promise<Set<number>> {
-  const { seed, withData, withTransactions, withDelays, withShares, withTier, withHosts } = failed;
-  const kind = { withData, withTransactions, withDelays, withShares, withTier, withHosts };
+  const { seed, withData, withTransactions, withDelays, withShares, withTier, withHosts, withDamage, withHandoffs } =
+    failed;
+  const kind = { withData, withTransactions, withDelays, withShares, withTier, withHosts, withDamage, withHandoffs };
   const without = new Set<number>();
   for (const { number } of failed.plan.toReversed()) {
     without.add(number);

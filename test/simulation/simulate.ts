@@ -20,6 +20,8 @@ import type { Coverage } from './coverage.ts';
 import { Damage } from './faults/damage.ts';
 import { beginFault } from './faults/kinds.ts';
 import { drawPlan, type Fault } from './faults/plan.ts';
+import { keepRecreating } from './handoffs/recreated-topic.ts';
+import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
 import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
@@ -77,6 +79,8 @@ export interface SimulationOptions {
   readonly withHosts?: boolean;
   /** With `withData`, alone or with transactions: the files of replicas are removed or truncated. */
   readonly withDamage?: boolean;
+  /** With `withData`, beside any of the above but `withHosts`: brokers hand partitions from shard to shard. */
+  readonly withHandoffs?: boolean;
 }
 
 export interface SimulationResult {
@@ -88,6 +92,7 @@ export interface SimulationResult {
   readonly withTier: boolean;
   readonly withHosts: boolean;
   readonly withDamage: boolean;
+  readonly withHandoffs: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -140,6 +145,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withTier: options.withTier === true,
     withHosts: options.withHosts === true,
     withDamage: options.withDamage === true,
+    withHandoffs: options.withHandoffs === true,
     failure,
     plan: simulation instanceof Simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -180,12 +186,15 @@ class Simulation {
     this.#options = options;
     const plain = setupFrom(world.chance(), options);
     const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
-    const setup = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
+    const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
+    const setup = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
-    this.plan = setup.hosts?.hasEpisodes === true ? [] : drawPlan(world.chance(), setup);
+    const hasNoPlan = setup.hosts?.hasEpisodes === true || setup.handoffs?.isFaultless === true;
+    this.plan = hasNoPlan ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
     if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
     if (setup.hasDamage === true) world.damage = new Damage(this.cluster, world.chance());
+    if (setup.handoffs !== undefined) world.handoffs = new SlotMoves(this.cluster, world.chance());
     this.#client = new AdminClient(this.cluster);
     this.#changes = new TopicChanges(this.cluster, this.#client, world.chance());
     this.cluster.nudge = () => this.#changes.act();
@@ -201,7 +210,7 @@ class Simulation {
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
     if (options.withTier !== true) return;
     // A power cut loses acknowledged records if another replica is down at the same time.
-    const mayKill = this.plan.every(({ kind }) => kind !== 'power cut');
+    const mayKill = this.plan.every(({ kind }) => kind !== 'power cut') && setup.handoffs?.isFaultless !== true;
     this.#tiering = new Tiering(this.cluster, this.#client, world.chance(), mayKill);
     world.tier = this.#tiering.world;
   }
@@ -214,6 +223,8 @@ class Simulation {
     this.#schedulePlan();
     this.#world.hosts?.start();
     this.#world.damage?.start();
+    this.#world.handoffs?.start();
+    if (cluster.setup.handoffs !== undefined) keepRecreating(cluster, this.#client, this.#world.chance());
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();
@@ -249,6 +260,7 @@ class Simulation {
     this.#finish(isUsable());
     await this.#tiering?.finish(look);
     this.#isSilent = true;
+    if (this.#world.handoffs !== undefined) this.#world.handoffs.movesOnlySleepers = true;
     // The tier keeps its partitions open.
     if (isPlain && this.#tiering === undefined) await this.#naps?.check(records as Records, look);
   }

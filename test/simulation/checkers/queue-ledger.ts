@@ -47,6 +47,8 @@ export class QueueLedger {
       throw new InvariantViolated('a failed delivery stays counted', name);
     }
     const before = known.lock;
+    // A response that has waited for another shard can bring an earlier delivery, whose lock has expired meanwhile.
+    if (before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
     if (before?.isHeld && before.term === term && nowMs < before.sentMs + surelyLockedMs) {
       before.rival ??= { memberId, atMs: nowMs };
     }

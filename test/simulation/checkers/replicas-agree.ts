@@ -65,7 +65,7 @@ export function areReplicasEven(cluster: Cluster): boolean {
 function compareProducers(cluster: Cluster, index: number): void {
   let first: { readonly id: number; readonly batches: string } | undefined;
   const replicas = cluster.nodes.flatMap(({ id, data }) => {
-    const partitions = [...(data?.shard.replicas.live() ?? [])];
+    const partitions = data?.live() ?? [];
     const partition = partitions.find(({ identity }) => identity.topic === dataTopic && identity.partition === index);
     return partition?.isOnline === true ? [{ id, log: partition.log }] : [];
   });

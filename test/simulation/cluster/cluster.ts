@@ -76,6 +76,7 @@ export class Cluster {
   look(): void {
     this.world.throwFailure();
     for (const node of this.nodes) node.look();
+    this.world.handoffs?.look();
   }
 
   /** Everything that was broken is mended. */

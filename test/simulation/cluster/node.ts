@@ -15,6 +15,8 @@ import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import { ownIdentity } from '../../../engine/security/identity.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Observed } from '../checkers/checker.ts';
+import type { ThreadOptions } from '../handoffs/several-shards.ts';
+import { ThreadLife } from '../handoffs/thread-life.ts';
 import { codecsOf } from '../workload/codecs.ts';
 import { MachineDisk } from '../world/machine-disk.ts';
 import type { Network } from '../world/network.ts';
@@ -233,6 +235,24 @@ export class SimulatedNode {
     });
   }
 
+  #drawThreads(process: ProcessLife): ThreadOptions {
+    const random = this.#world.chance();
+    const maxShards = 2 + random.below(2);
+    const startThread: ThreadOptions['startThread'] = () => {
+      const life = new ThreadLife(process);
+      life.onDeath(() => this.#network.processDied(life));
+      return {
+        life,
+        clock: new NodeClock(this.#world.scheduler, life, this.time, random.below(100_000)),
+        disk: this.disk.openInThread(life),
+        connect: (host, port, events, connected) =>
+          this.#network.connect(life, Number(host.slice(4)), port, events, connected),
+      };
+    };
+    const homeShards = this.#world.tier === undefined ? 1 + random.below(maxShards) : maxShards;
+    return { maxShards, homeShards, random, isClean: process.number === 1, startThread };
+  }
+
   #makeShard(life: ProcessLife, clock: NodeClock, disk: Disk, quorum: QuorumPart, wire: WirePart): ShardPart {
     const data: ShardPart = new ShardPart({
       nodeId: this.id,
@@ -243,6 +263,7 @@ export class SimulatedNode {
       quorum,
       properties: this.#setup.properties,
       tier: this.#world.tier,
+      threads: this.#setup.handoffs && this.#drawThreads(life),
       connect: (host, port, events, connected) =>
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
       forward: (message, answered) => wire.toController.forward(message, answered),

@@ -52,6 +52,8 @@ export interface Setup {
   };
   /** The files of one replica at a time are removed or truncated (../faults/damage.ts). */
   readonly hasDamage?: boolean;
+  /** Brokers have several shards, which hand partitions to each other (../handoffs). */
+  readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
   /** Of the brokers. */
   readonly properties: ReadonlyMap<string, string>;
 }

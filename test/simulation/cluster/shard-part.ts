@@ -1,5 +1,4 @@
 import type { Disk } from '../../../engine/base/disk.ts';
-import { arenaLimitsFor, ringLimitsFor } from '../../../engine/base/limits.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
@@ -13,30 +12,21 @@ import type { NodeDirectory } from '../../../engine/coordinator/log-directories.
 import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
 import { StaleCheckpoints } from '../../../engine/coordinator/stale-checkpoints.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
-import { builtInProperties } from '../../../engine/metadata/config/broker-config.ts';
-import type { PublisherMessage } from '../../../engine/metadata/delta.ts';
 import type { ImageChanges } from '../../../engine/metadata/image/states.ts';
-import { Metrics } from '../../../engine/metrics/metrics.ts';
 import { Publisher } from '../../../engine/publisher/publisher.ts';
-import { Shard } from '../../../engine/shard/shard.ts';
+import type { Partition } from '../../../engine/replica/partition.ts';
 import type { ForwardMessage } from '../../../engine/threads/messages.ts';
-import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
-import { jobsOver } from '../../support/worlds/cleaning-jobs.ts';
-import { codecsOfShard, sharedByShards, startCoordinatorEnd } from '../../support/worlds/shard-surroundings.ts';
-import { startTier } from '../tier/tier-part.ts';
+import { SeveralShards, type ThreadOptions } from '../handoffs/several-shards.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';
 import { installWaits } from '../world/waits.ts';
 import type { QuorumPart } from './quorum-part.ts';
 import { clusterId, directoryIdOf } from './setup.ts';
+import { OneShard, type ShardThreads } from './shard-threads.ts';
 
 installWaits();
 
-/** One turn takes some time, however short. */
-const turnMs = 0.02;
-const tickMs = 500;
 const checkpointMs = 3_000;
-const smallSlabs = 4;
 
 export interface ShardEnvironment {
   readonly nodeId: number;
@@ -47,6 +37,8 @@ export interface ShardEnvironment {
   readonly quorum: QuorumPart;
   readonly properties: ReadonlyMap<string, string>;
   readonly tier: TierWorld | undefined;
+  /** Undefined: the node has one shard. */
+  readonly threads: ThreadOptions | undefined;
   connect(host: string, port: number, events: TransportEvents, connected: () => void): Transport;
   /** A request that the shard passes on to the active controller. */
   forward(message: ForwardMessage, answered: (body: Uint8Array | null) => void): void;
@@ -56,28 +48,38 @@ export interface ShardEnvironment {
   failed(error: unknown): void;
 }
 
-/** The data side of a node: one shard, what is published to it, and its log directory. */
+/** The data side of a node: its shards, what is published to them, and its log directory. */
 export class ShardPart {
-  readonly shard: Shard;
+  readonly threads: ShardThreads;
   readonly publisher: Publisher;
   readonly columns: SharedMetadata;
   isPublishing = false;
   #firstPublished: (() => void) | null = null;
   readonly #environment: ShardEnvironment;
-  readonly #shared = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 65_536, topicBuckets: 16 });
+  readonly #shared: SharedMetadataWriter;
   readonly #directory: NodeDirectory;
   readonly #checkpoints: LogCheckpoints;
   readonly #stale: StaleCheckpoints;
 
   constructor(environment: ShardEnvironment) {
     this.#environment = environment;
-    const { disk, logger } = environment;
+    const { disk, logger, threads } = environment;
+    const sizes = { rowsPerSegment: 64, bytesSegmentBytes: 65_536, topicBuckets: 16 };
+    this.#shared = new SharedMetadataWriter(sizes, threads?.homeShards);
+    const isClean = threads?.isClean === true;
     const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
-    this.#directory = { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
+    this.#directory = { path: disk.root, disk, stateWord, logsWord, isClean, previousBrokerEpoch: -1 };
     this.columns = new SharedMetadata(this.#shared.describe());
     this.#checkpoints = new LogCheckpoints([this.#directory], this.columns, logger);
     this.#stale = new StaleCheckpoints((topics) => this.#checkpoints.write(undefined, topics));
-    this.shard = this.#makeShard();
+    const coordinator = {
+      environment,
+      shared: this.#shared,
+      directory: this.#directory,
+      publisher: () => this.publisher,
+      writeCheckpoints: () => this.#checkpoints.write(),
+    };
+    this.threads = threads === undefined ? new OneShard(coordinator) : new SeveralShards(coordinator, threads);
     this.publisher = this.#makePublisher();
   }
 
@@ -102,19 +104,15 @@ export class ShardPart {
     });
     await finder.find();
     const { reporter } = this.#environment;
-    if (reporter === undefined) this.shard.recover();
+    if (reporter === undefined) this.threads.recover([]);
     else {
       const directoryIds = [directoryIdOf(nodeId)];
       const options = { nodeId, metadata: this.columns, clock, logger, directoryIds, areAssigned: () => true };
       new DirectoryAssignments({ ...options, ...reporter }).start();
-      this.shard.recover(directoryIds);
+      this.threads.recover(directoryIds);
     }
     await finder.removeDeleted();
-    const tick = (): void => {
-      this.shard.tick();
-      clock.schedule(tickMs, tick);
-    };
-    clock.schedule(tickMs, tick);
+    this.threads.serve();
     const write = (): void => {
       this.#checkpoints.write().then(() => clock.schedule(checkpointMs, write), failed);
     };
@@ -133,9 +131,18 @@ export class ShardPart {
     return topicRow < 0 ? -1 : this.columns.topics.partitionRow(topicRow, partition);
   }
 
+  /** The open replicas of all shards. */
+  live(): Partition[] {
+    return this.threads.shards.flatMap(({ replicas }) => [...replicas.live()]);
+  }
+
+  isOpen(row: number): boolean {
+    return this.threads.shards.some(({ replicas }) => replicas.isLive(row));
+  }
+
   /** A disk error has taken a partition out of service until the next start. */
   get hasFailedLogs(): boolean {
-    return [...this.shard.replicas.live()].some(({ hasLog, isOnline }) => hasLog && !isOnline);
+    return this.live().some(({ hasLog, isOnline }) => hasLog && !isOnline);
   }
 
   notePublished(): void {
@@ -143,7 +150,7 @@ export class ShardPart {
   }
 
   accept(transport: Transport): TransportEvents | null {
-    return this.shard.accept(transport, 'PLAINTEXT');
+    return this.threads.accept(transport);
   }
 
   publish(changes: ImageChanges): void {
@@ -151,68 +158,19 @@ export class ShardPart {
   }
 
   #makePublisher(): Publisher {
-    const { nodeId, quorum, clock, published } = this.#environment;
+    const { nodeId, quorum, published } = this.#environment;
     return new Publisher({
       image: quorum.image,
       shared: this.#shared,
       nodeId,
       clusterId,
       kraftVersion: () => quorum.driver.kraftVersion,
-      send: (_, message) => {
+      send: (shard, message) => {
         if (message.kind === 'segments') for (const segment of message.segments) this.columns.addSegment(segment);
-        clock.schedule(turnMs, () => this.#take(message));
+        this.threads.send(shard, message);
       },
       mayPublish: (changes, resume) => this.#stale.mayPublish(changes, resume),
       published,
-    });
-  }
-
-  #take(message: PublisherMessage): void {
-    if (message.kind === 'segments') {
-      this.shard.addSegments(message.segments);
-      this.publisher.acknowledgeSegments(0, message.number);
-    } else {
-      const { delta } = message;
-      this.shard.apply(delta, () => this.publisher.acknowledge(0, delta.imageOffset));
-    }
-  }
-
-  #makeShard(): Shard {
-    const { nodeId, clock, random, logger, disk, properties, connect, forward, failed, tier } = this.#environment;
-    const defer = (run: () => void): void => void clock.schedule(turnMs, run);
-    const arena = {
-      ...arenaLimitsFor(1, 2 ** 30),
-      largestBytes: 1 << 20,
-      slabs: smallSlabs,
-      reservedSlabs: [0, 0, 0, 0],
-    };
-    const memory = new ProcessMemory(1, ringLimitsFor(1), arena, arena);
-    startCoordinatorEnd(memory, { defer, forward: (message, answered) => forward(message, answered), failed });
-    const start = {
-      nodeId,
-      shards: 1,
-      memory: memory.of(0),
-      metadata: this.#shared.describe(),
-      metrics: Metrics.allocate(),
-      ...sharedByShards(1),
-      properties: new Map([...builtInProperties(), ['node.id', String(nodeId)], ...properties]),
-      cluster: { clusterId, brokers: [], features: [], featuresEpoch: -1 },
-    };
-    return new Shard(start, {
-      clock,
-      sharedMs: () => clock.monotonicMs(),
-      random,
-      logger,
-      clientLog: logger,
-      ...codecsOfShard(),
-      defer,
-      // Very many partitions are worked on in slices, and so are the few of a simulation.
-      stepsPerSlice: () => 1 + random.below(3),
-      jobs: { ...jobsOver(disk), checkBatch: () => failed(new Error('nothing is compressed here')) },
-      directories: [{ disk, isClean: false, logs: new Int32Array(this.#directory.logsWord) }],
-      fatal: failed,
-      connect,
-      ...(tier && { tier: startTier(tier, this.#environment, start.properties) }),
     });
   }
 }

@@ -89,7 +89,7 @@ export class Damage {
     const data = node.data!;
     const row = data.rowOf(topic, index);
     const role = data.columns.partitions.leader(row) === node.id ? 'leader' : 'follower';
-    const state = data.shard.replicas.isLive(row) ? 'an open' : 'a sleeping';
+    const state = data.isOpen(row) ? 'an open' : 'a sleeping';
     // Replicas sleep for a small part of a run.
     if (!this.random.oneIn(state === 'an open' ? 25 : 2)) return;
     const isStopped = this.random.oneIn(5);

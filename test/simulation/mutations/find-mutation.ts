@@ -43,7 +43,9 @@ export function kindOf({
   withTier,
   withHosts,
   withDamage,
+  withHandoffs,
 }: Mutation): string[] {
+  if (withHandoffs === true) return ['--handoffs'];
   if (withDamage === true) return ['--damage'];
   if (withHosts === true) return ['--hosts'];
   if (withTier === true) return withTransactions === true ? ['--tiered', '--transactions'] : ['--tiered'];

@@ -1,4 +1,5 @@
 import { damageMutations } from '../faults/damage-mutations.ts';
+import { handoffMutations } from '../handoffs/mutations.ts';
 import { hostMutations } from '../hosts/mutations.ts';
 
 /** A deliberate fault in the code: text of a module that is replaced when the module is loaded. */
@@ -25,6 +26,7 @@ export interface Mutation {
   readonly withHosts?: boolean;
   /** Uses seeds in which the files of replicas are damaged. */
   readonly withDamage?: boolean;
+  readonly withHandoffs?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -494,4 +496,5 @@ export const mutations: readonly Mutation[] = [
   },
   ...hostMutations,
   ...damageMutations,
+  ...handoffMutations,
 ];

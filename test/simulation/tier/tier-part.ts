@@ -5,9 +5,9 @@ import type { ByteStream } from '../../../engine/base/object-store.ts';
 import { promised } from '../../../engine/base/promised.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
+import { Link } from '../../../engine/remote/link.ts';
 import { Tier } from '../../../engine/remote/tier.ts';
 import { ShardTier, type ShardTierParts } from '../../../engine/shard/remote/shard-tier.ts';
-import { linkedPair } from '../../support/worlds/memory-metadata-topic.ts';
 import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
 import type { TierWorld } from './tier-world.ts';
 
@@ -19,13 +19,23 @@ export interface TierPartEnvironment {
   readonly disk: Disk;
 }
 
-/** Starts the remote thread of a node, and returns what makes its shard's side. */
+/** Starts the remote thread of a node, and returns what makes the side of each of its shards. */
 export function startTier(
   world: TierWorld,
   { nodeId, clock, random, logger, disk }: TierPartEnvironment,
   properties: ReadonlyMap<string, string>,
-): (parts: ShardTierParts) => ShardTier {
-  const { ofShard, ofTier } = linkedPair(clock);
+  shards: number,
+): (shard: number, shardsClock: Clock) => (parts: ShardTierParts) => ShardTier {
+  const ofShards: { readonly link: Link; readonly clock: Clock }[] = [];
+  const ofTier = Array.from(
+    { length: shards },
+    (_, shard) =>
+      new Link('one life', (message) => {
+        const copy = structuredClone(message);
+        (ofShards[shard]?.clock ?? clock).schedule(0, () => ofShards[shard]?.link.receive(copy));
+      }),
+  );
+  let lives = 0;
   async function* readSegment({ path, sizeBytes }: { path: string; sizeBytes: number }): ByteStream {
     yield (await promised<Uint8Array>((done) => disk.readFile(path, 1 << 24, done))).subarray(0, sizeBytes);
   }
@@ -33,6 +43,13 @@ export function startTier(
   const store = world.storeOf(nodeId, clock);
   const topic = world.topicOf(nodeId, clock);
   const environment = { clock, random, logger, store, topic, readSegment, checksum, compression };
-  new Tier(parseBrokerConfig(properties), [ofTier], environment).start();
-  return (parts) => new ShardTier(parts, ofShard);
+  new Tier(parseBrokerConfig(properties), ofTier, environment).start();
+  return (shard, shardsClock) => {
+    const link = new Link(`life ${++lives}`, (message) => {
+      const copy = structuredClone(message);
+      clock.schedule(0, () => ofTier[shard]!.receive(copy));
+    });
+    ofShards[shard] = { link, clock: shardsClock };
+    return (parts) => new ShardTier(parts, link);
+  };
 }

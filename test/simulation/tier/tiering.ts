@@ -73,6 +73,8 @@ export class Tiering {
     const { scheduler } = this.cluster.world;
     this.isOver = true;
     await this.until(look, () => this.whatIsAmiss());
+    const invisibility = this.cluster.world.handoffs?.invisibility;
+    if (invisibility !== undefined) invisibility.isOver = true;
     this.world.isStillFaulty = true;
     const faultyUntilMs = scheduler.nowMs + 1500;
     const request = { topics: [{ name: dataTopic }], timeoutMs: 2000 };
@@ -112,9 +114,9 @@ export class Tiering {
     const node = brokers[this.random.below(brokers.length)]!;
     const index = this.random.below(setup.dataPartitions);
     const replica = () =>
-      [...(node.data?.shard.replicas.live() ?? [])].find(
-        ({ identity, isOnline }) => identity.topic === dataTopic && identity.partition === index && isOnline,
-      );
+      node.data
+        ?.live()
+        .find(({ identity, isOnline }) => identity.topic === dataTopic && identity.partition === index && isOnline);
     const partition = replica();
     if (partition === undefined || partition.log.localLogStartOffset === partition.log.logStartOffset) return;
     const { logStartOffset, localLogStartOffset } = partition.log;

@@ -1,3 +1,4 @@
+import { errorCode } from '../../../engine/protocol/errors.ts';
 import { encodeDeleteRecordsRequest } from '../../../engine/protocol/generated/delete-records-request.js';
 import { encodeFetchRequest } from '../../../engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '../../../engine/protocol/generated/fetch-response.js';
@@ -10,6 +11,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import { clientNodeId } from './admin-client.ts';
+import { dataTopic } from './records.ts';
 
 export interface Produced {
   readonly errorCode: number;
@@ -49,13 +51,16 @@ export class DataClient {
     const writer = new Writer();
     const topicData = [{ name: topic, partitionData: [{ index, records }] }];
     encodeProduceRequest(writer, { acks: -1, timeoutMs: produceTimeoutMs, topicData }, produceVersion);
+    const sentMs = this.#clock.monotonicMs();
     this.#client(to).send(0, produceVersion, writer.toBytes(), 2 * produceTimeoutMs, (body) => {
       if (body === null) {
+        this.#noteIfLate(to, topic, index, sentMs);
         answered(null);
         return;
       }
       const { responses } = decodeProduceResponse(new Reader(body), produceVersion);
       const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!;
+      this.#noteCode(to, topic, index, errorCode);
       answered({ errorCode, baseOffset: Number(baseOffset) });
     });
   }
@@ -71,13 +76,16 @@ export class DataClient {
     const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: 1 << 20 }];
     const request = { replicaId: -1, maxWaitMs: 100, minBytes: 1, maxBytes: 1 << 20, topics: [{ topic, partitions }] };
     encodeFetchRequest(writer, request, fetchVersion);
+    const sentMs = this.#clock.monotonicMs();
     this.#client(to).send(1, fetchVersion, writer.toBytes(), produceTimeoutMs, (body) => {
       const data =
         body === null ? undefined : decodeFetchResponse(new Reader(body), fetchVersion).responses[0]?.partitions[0];
       if (data === undefined) {
+        this.#noteIfLate(to, topic, partition, sentMs);
         answered(null);
         return;
       }
+      this.#noteCode(to, topic, partition, data.errorCode);
       const { errorCode, highWatermark, records } = data;
       answered({ errorCode, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
     });
@@ -94,6 +102,16 @@ export class DataClient {
   disconnect(from: number): void {
     this.#clients.get(from)?.close();
     this.#clients.delete(from);
+  }
+
+  /** A request that ends earlier without a response was given up by this client. */
+  #noteIfLate(from: number, topic: string, index: number, sentMs: number): void {
+    const isLate = this.#clock.monotonicMs() - sentMs > produceTimeoutMs / 2;
+    if (isLate) this.#noteCode(from, topic, index, errorCode.REQUEST_TIMED_OUT);
+  }
+
+  #noteCode(from: number, topic: string, index: number, code: number): void {
+    if (topic === dataTopic) this.#cluster.world.handoffs?.invisibility?.answered(from, index, code);
   }
 
   #client(to: number): RpcClient {

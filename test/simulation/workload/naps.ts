@@ -89,7 +89,7 @@ export class Naps {
       if (topic === undefined) return `${name} is not known`;
       for (const [index, { isr, replicas }] of image!.committed.partitions(topic)!.states().entries()) {
         if (isr.length < replicas.length) return `${name}-${index} has ${isr} of ${replicas} in sync`;
-        const open = this.cluster.brokers.find(({ data }) => data?.shard.replicas.isLive(data.rowOf(name, index)));
+        const open = this.cluster.brokers.find(({ data }) => data?.isOpen(data.rowOf(name, index)));
         if (open !== undefined) return `${name}-${index} is open on node ${open.id}`;
       }
     }
@@ -100,7 +100,7 @@ export class Naps {
     const row = data?.rowOf(topic, index) ?? -1;
     if (data === null || row < 0) return;
     const { partitions, runtime } = data.columns;
-    const isOpen = data.shard.replicas.isLive(row);
+    const isOpen = data.isOpen(row);
     const now = { isOpen, leads: partitions.leader(row) === id, isInSync: partitions.isInSync(row, id) };
     const key = `${id}/${life?.number}/${topic}/${index}`;
     const before = this.seen.get(key);

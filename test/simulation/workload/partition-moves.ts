@@ -20,6 +20,7 @@ export class PartitionMoves {
   }
 
   act(name: string, partitionIndex: number): void {
+    if (this.#cluster.setup.handoffs?.isFaultless === true) return;
     const { leader, leadersImage: image } = this.#cluster;
     const topic = image === undefined ? undefined : topicOf(image, name);
     const state = topic === undefined ? undefined : image?.committed.partitions(topic)?.get(partitionIndex);

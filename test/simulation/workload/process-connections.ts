@@ -67,9 +67,11 @@ export class ProcessConnections {
     const writer = new Writer();
     request.encode(writer, message, version);
     return new Promise((resolve) => {
-      this.#connectionTo(to).send(key, version, writer.toBytes(), timeoutMs, (body) =>
-        resolve(body === null ? null : (response.decode(new Reader(body), version) as Response)),
-      );
+      this.#connectionTo(to).send(key, version, writer.toBytes(), timeoutMs, (body) => {
+        const decoded = body === null ? null : (response.decode(new Reader(body), version) as Response);
+        this.#cluster.world.handoffs?.invisibility?.responded(to, decoded);
+        resolve(decoded);
+      });
     });
   }
 

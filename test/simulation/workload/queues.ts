@@ -4,6 +4,7 @@ import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
 import { batchNextOffset } from '../../../engine/protocol/records/batch-view.ts';
 import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
 import { shareStateTopic } from '../../../engine/protocol/share-state.ts';
+import type { Shard } from '../../../engine/shard/shard.ts';
 import { recordsIn } from '../../../engine/share/dead-letters.ts';
 import { compression } from '../../../native-bindings/compression.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -107,7 +108,9 @@ export class Queues extends Records {
   /** Members come when every broker knows the group's configuration. */
   private begin(): void {
     const { brokers, leader } = this.cluster;
-    if (brokers.every(({ data }) => data?.shard.resourceConfigs.ofType(configResourceType.group).has(shareGroup))) {
+    const hasConfig = ({ resourceConfigs }: Shard): boolean =>
+      resourceConfigs.ofType(configResourceType.group).has(shareGroup);
+    if (brokers.every(({ data }) => data?.threads.shards.every(hasConfig))) {
       for (let count = 2 + this.random.below(3); count > 0; count--) this.members.push(this.newMember());
     } else if (leader !== undefined) {
       const resources = [

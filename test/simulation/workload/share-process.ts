@@ -162,8 +162,11 @@ export class ShareProcess {
     const epoch = this.leaders.termOf(partition, nodeId);
     const topicRow = data?.columns.topics.findByNameString(dataTopic) ?? -1;
     const row = topicRow < 0 ? -1 : data!.columns.topics.partitionRow(topicRow, partition);
-    const known = [...(data?.shard.replicas.live() ?? [])].find(({ identity }) => identity.row === row);
-    return epoch >= 0 && known?.leaderEpoch === epoch ? `life ${life?.number} of ${nodeId}, epoch ${epoch}` : null;
+    const known = data?.live().find(({ identity }) => identity.row === row);
+    if (epoch < 0 || known?.leaderEpoch !== epoch) return null;
+    // Locks end with the shard that keeps them.
+    const { deaths } = data!.threads;
+    return `life ${life?.number}${deaths > 0 ? `.${deaths}` : ''} of ${nodeId}, epoch ${epoch}`;
   }
 }
 

@@ -58,7 +58,19 @@ export class MachineDisk {
 
   /** The disk as a process uses it. What it has in flight when it dies does not happen. */
   open(life: ProcessLife): Disk {
-    const disk = new SimulatedDisk({
+    this.#inUse = this.#diskOf(life);
+    return new RotDisk(this.#inUse, (into, path) => this.#rot(into, path));
+  }
+
+  /** The same for a thread of that process. The directory goes offline for all threads at once. */
+  openInThread(life: ProcessLife): Disk {
+    const ofProcess = this.#inUse!;
+    const shared = { isOnline: ofProcess.isOnline.bind(ofProcess), fail: ofProcess.fail.bind(ofProcess) };
+    return Object.assign(this.#diskOf(life), shared);
+  }
+
+  #diskOf(life: ProcessLife): SimulatedDisk {
+    return new SimulatedDisk({
       root: this.#root,
       store: this.#store,
       defer: (operation, run) => {
@@ -66,8 +78,6 @@ export class MachineDisk {
       },
       fault: (operation) => this.#faultOf(operation),
     });
-    this.#inUse = disk;
-    return new RotDisk(disk, (into, path) => this.#rot(into, path));
   }
 
   /** For what happens before the simulation begins: at once, and durable. */

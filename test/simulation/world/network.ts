@@ -189,7 +189,8 @@ export class Network {
       stream.reset();
       return;
     }
-    server.life = life;
+    // The process may have given the connection to one of its threads.
+    server.life ??= life;
     server.events = taken;
     server.open();
     this.#transmit(life.nodeId, client.nodeId, () => {

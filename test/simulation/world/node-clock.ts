@@ -19,11 +19,12 @@ export class NodeClock implements Clock {
   readonly #scheduler: Scheduler;
   readonly #life: ProcessLife;
   readonly #time: TimeOfNode;
-  #baseMs = 0;
+  #baseMs: number;
   #sinceMs: number;
   #rate: number;
 
-  constructor(scheduler: Scheduler, life: ProcessLife, time: TimeOfNode) {
+  constructor(scheduler: Scheduler, life: ProcessLife, time: TimeOfNode, startMs = 0) {
+    this.#baseMs = startMs;
     this.#scheduler = scheduler;
     this.#life = life;
     this.#time = time;

@@ -8,6 +8,7 @@ import { LeaderWatch } from '../cluster/leader-watch.ts';
 import { PartitionWatch } from '../cluster/partition-watch.ts';
 import { Coverage } from '../coverage.ts';
 import type { Damage } from '../faults/damage.ts';
+import type { SlotMoves } from '../handoffs/slot-moves.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import { dataTopic } from '../workload/records.ts';
@@ -33,6 +34,7 @@ export class World {
   /** Only in runs in which nodes watch each other's hosts. */
   hosts: Hosts | undefined;
   damage: Damage | undefined;
+  handoffs: SlotMoves | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {

@@ -16,7 +16,7 @@ import { MoveShares } from '../../../engine/shard/partitions/move-shares.ts';
 import { allocateReplicationRates } from '../../../engine/shard/partitions/replication-quotas.ts';
 import { HeapBudget } from '../../../engine/shard/shard-ingress.ts';
 import { MemoryShortage } from '../../../engine/threads/memory-shortage.ts';
-import { Mesh } from '../../../engine/threads/mesh.ts';
+import { type LinkDescription, Mesh } from '../../../engine/threads/mesh.ts';
 import type { ControlMessage, ForwardMessage, ForwardReply } from '../../../engine/threads/messages.ts';
 import { Pulse } from '../../../engine/threads/pulse.ts';
 import type { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
@@ -69,7 +69,7 @@ export interface CoordinatorEnd {
 }
 
 /** The coordinator's end of the rings, on the same thread. */
-export function startCoordinatorEnd(memory: ProcessMemory, { defer, forward, failed }: CoordinatorEnd): void {
+export function startCoordinatorEnd(memory: ProcessMemory, { defer, forward, failed }: CoordinatorEnd) {
   const { mesh: description, arena, arenaLimits, threads } = memory.of(memory.coordinator);
   const { self } = description;
   const mesh: Mesh = new Mesh(description, {
@@ -87,4 +87,10 @@ export function startCoordinatorEnd(memory: ProcessMemory, { defer, forward, fai
   const sleeper = new Sleeper(description.doorbells, self, () => turn.request());
   const turn: Turn = new Turn(mesh, sleeper, defer, [], failed);
   turn.request();
+  return {
+    renewLink(link: LinkDescription): void {
+      mesh.renew(link);
+      turn.request();
+    },
+  };
 }

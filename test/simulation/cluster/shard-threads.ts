@@ -1,0 +1,155 @@
+import type { DirectoryId } from '../../../engine/base/brands.ts';
+import type { Disk } from '../../../engine/base/disk.ts';
+import { arenaLimitsFor, ringLimitsFor } from '../../../engine/base/limits.ts';
+import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { NodeDirectory } from '../../../engine/coordinator/log-directories.ts';
+import type { SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
+import { builtInProperties } from '../../../engine/metadata/config/broker-config.ts';
+import type { PublisherMessage } from '../../../engine/metadata/delta.ts';
+import { Metrics } from '../../../engine/metrics/metrics.ts';
+import type { Publisher } from '../../../engine/publisher/publisher.ts';
+import type { CheckpointFiles } from '../../../engine/replica/host.ts';
+import { Shard } from '../../../engine/shard/shard.ts';
+import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
+import { jobsOver } from '../../support/worlds/cleaning-jobs.ts';
+import { codecsOfShard, sharedByShards, startCoordinatorEnd } from '../../support/worlds/shard-surroundings.ts';
+import { startTier } from '../tier/tier-part.ts';
+import type { NodeClock } from '../world/node-clock.ts';
+import { clusterId } from './setup.ts';
+import type { ShardEnvironment } from './shard-part.ts';
+
+/** One turn takes some time, however short. */
+const turnMs = 0.02;
+export const tickMs = 500;
+const smallSlabs = 4;
+
+/** What the shards of a node share with its coordinator. */
+export interface Coordinator {
+  readonly environment: ShardEnvironment;
+  readonly shared: SharedMetadataWriter;
+  readonly directory: NodeDirectory;
+  publisher(): Publisher;
+  writeCheckpoints(): Promise<void>;
+}
+
+/** The shards of a node, as its coordinator sees them. */
+export interface ShardThreads {
+  /** Those that are alive. */
+  readonly shards: readonly Shard[];
+  /** How many have died while their process lived. */
+  readonly deaths: number;
+  send(shard: number, message: PublisherMessage): void;
+  recover(directoryIds: readonly DirectoryId[]): void;
+  /** The logs are recovered in the background from now on, and timers run. */
+  serve(): void;
+  accept(transport: Transport): TransportEvents | null;
+}
+
+/** What each thread has of its own. */
+export interface ThreadEnvironment extends Pick<ShardEnvironment, 'connect'> {
+  readonly index: number;
+  readonly clock: NodeClock;
+  readonly disk: Disk;
+  defer(run: () => void): void;
+  /** Without it, a shard's requests for checkpoints are confirmed without a write. */
+  readonly askForCheckpoints?: (which: CheckpointFiles) => void;
+}
+
+/** The shared memory of a node with at most `count` shards, and what makes a shard in it. */
+export class ShardFactory {
+  readonly memory: ProcessMemory;
+  readonly counters: ReturnType<typeof sharedByShards>;
+  readonly coordinatorEnd: ReturnType<typeof startCoordinatorEnd>;
+  readonly #coordinator: Coordinator;
+  readonly #count: number;
+  readonly #properties: ReadonlyMap<string, string>;
+  readonly #tier: ReturnType<typeof startTier> | undefined;
+
+  constructor(coordinator: Coordinator, count: number) {
+    this.#coordinator = coordinator;
+    this.#count = count;
+    const { nodeId, clock, properties, forward, failed, tier } = coordinator.environment;
+    const arena = {
+      ...arenaLimitsFor(1, 2 ** 30),
+      largestBytes: 1 << 20,
+      slabs: smallSlabs,
+      reservedSlabs: [0, 0, 0, 0],
+    };
+    this.memory = new ProcessMemory(count, ringLimitsFor(count), arena, arena);
+    this.counters = sharedByShards(count);
+    const defer = (run: () => void): void => void clock.schedule(turnMs, run);
+    this.coordinatorEnd = startCoordinatorEnd(this.memory, { defer, forward, failed });
+    this.#properties = new Map([...builtInProperties(), ['node.id', String(nodeId)], ...properties]);
+    this.#tier = tier && startTier(tier, coordinator.environment, this.#properties, count);
+  }
+
+  make({ index, clock, disk, ...ofThread }: ThreadEnvironment): Shard {
+    const { environment, shared, directory } = this.#coordinator;
+    const { nodeId, random, logger, failed } = environment;
+    const start = {
+      nodeId,
+      shards: this.#count,
+      memory: this.memory.of(index),
+      metadata: shared.describe(),
+      metrics: Metrics.allocate(),
+      ...this.counters,
+      properties: this.#properties,
+      cluster: { clusterId, brokers: [], features: [], featuresEpoch: -1 },
+    };
+    return new Shard(start, {
+      clock,
+      sharedMs: () => environment.clock.monotonicMs(),
+      random,
+      logger,
+      clientLog: logger,
+      ...codecsOfShard(),
+      ...ofThread,
+      // Very many partitions are worked on in slices, and so are the few of a simulation.
+      stepsPerSlice: () => 1 + random.below(3),
+      jobs: { ...jobsOver(disk), checkBatch: () => failed(new Error('nothing is compressed here')) },
+      directories: [{ disk, isClean: directory.isClean, logs: new Int32Array(directory.logsWord) }],
+      fatal: failed,
+      ...(this.#tier && { tier: this.#tier(index, clock) }),
+    });
+  }
+}
+
+/** A single shard, which lives as long as its process. */
+export class OneShard implements ShardThreads {
+  readonly shards: readonly [Shard];
+  readonly deaths = 0;
+  readonly #coordinator: Coordinator;
+
+  constructor(coordinator: Coordinator) {
+    this.#coordinator = coordinator;
+    const { clock, disk, connect } = coordinator.environment;
+    const defer = (run: () => void): void => void clock.schedule(turnMs, run);
+    this.shards = [new ShardFactory(coordinator, 1).make({ index: 0, clock, disk, defer, connect })];
+  }
+
+  send(_: number, message: PublisherMessage): void {
+    const [shard] = this.shards;
+    const { environment, publisher } = this.#coordinator;
+    environment.clock.schedule(turnMs, () => {
+      if (message.kind === 'segments') {
+        shard.addSegments(message.segments);
+        publisher().acknowledgeSegments(0, message.number);
+      } else shard.apply(message.delta, () => publisher().acknowledge(0, message.delta.imageOffset));
+    });
+  }
+
+  recover(directoryIds: readonly DirectoryId[]): void {
+    this.shards[0].recover(directoryIds);
+  }
+
+  serve(): void {
+    this.#coordinator.environment.clock.schedule(tickMs, () => {
+      this.shards[0].tick();
+      this.serve();
+    });
+  }
+
+  accept(transport: Transport): TransportEvents | null {
+    return this.shards[0].accept(transport, 'PLAINTEXT');
+  }
+}

@@ -1,0 +1,28 @@
+import type { Mutation } from '../mutations/list.ts';
+
+export const handoffMutations: readonly Mutation[] = [
+  {
+    name: 'a slot is released without a barrier',
+    file: 'engine/shard/handoff/slot-release.ts',
+    from: "readiness === 'ready' && this.behindBarrier === 0 &&",
+    to: "readiness === 'ready' &&",
+    seeds: 300,
+    withHandoffs: true,
+  },
+  {
+    name: 'the producer state is not handed off',
+    file: 'engine/log/log-transfer.ts',
+    from: 'state.producers.import(data.producers);',
+    to: 'state.producers.import({ ...data.producers, entries: [] });',
+    seeds: 50,
+    withHandoffs: true,
+  },
+  {
+    name: 'a fetch that meets a handoff is not repeated',
+    file: 'engine/shard/fetch/fetch-router.ts',
+    from: 'this.placement.version === 0 || !this.hasMetHandoff(fetch)',
+    to: 'fetch !== undefined',
+    seeds: 50,
+    withHandoffs: true,
+  },
+];

@@ -3,6 +3,8 @@
  * into JavaScript for all sockets with events (engine/io/net/native-sockets.ts). Node's streams need several objects
  * and callbacks for each read and write; this needs only the system call.
  *
+ * Other threads wake this one through an eventfd in the same set, which costs half as much as Atomics.waitAsync.
+ *
  * The sockets are polled through a separate epoll descriptor, which this thread's event loop watches. The loop is
  * libuv's. Only the functions declared below are used; they have not changed since libuv 1.19, and every Node exports
  * them.
@@ -15,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -33,7 +36,19 @@ extern void *uv_handle_get_data(const void *handle);
 extern void uv_handle_set_data(void *handle, void *data);
 enum { poll_handle = 8, readable = 1 };
 
-enum { events_at_once = 256, pieces_at_once = 256, looks_at_once = 3, looked_bytes = 1 << 20 };
+enum { events_at_once = 256, pieces_at_once = 256, looked_bytes = 1 << 20 };
+enum { most_wakers = 4096, waker_slot = -1 };
+
+/*
+ * The eventfds of the process, by token; 0 is no token. They are used again but never closed, because a thread may wake
+ * one that has just ended, and the number of a closed descriptor could be a log file's by then.
+ */
+static struct {
+  int fd;
+  bool is_taken;
+} wakers[most_wakers];
+static int waker_count = 1;
+static pthread_mutex_t wakers_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* A free slot has the descriptor -1. */
 typedef struct {
@@ -50,23 +65,32 @@ typedef struct {
   Socket *sockets; /* by slot */
   int slots;
   int watched;
+  int waker;
   size_t received; /* since events were last awaited */
   int32_t *events; /* pairs of slot and flags, read by JavaScript */
   napi_ref events_ref;
 } Sockets;
 
-/* Passes events to JavaScript; 0: there were none. */
-static int tell_once(Sockets *s) {
+/* Writes the events that are ready into `events`, and returns their number. */
+static int take_events(Sockets *s) {
   struct epoll_event ready[events_at_once];
   int count = epoll_wait(s->epoll, ready, events_at_once, 0);
-  if (count <= 0) return 0;
   for (int i = 0; i < count; i++) {
     s->events[2 * i] = (int32_t)ready[i].data.u32;
     s->events[2 * i + 1] = (int32_t)ready[i].events;
   }
+  return count < 0 ? 0 : count;
+}
+
+static void on_happened(void *poll, int status, int events) {
+  (void)status;
+  (void)events;
+  Sockets *s = uv_handle_get_data(poll);
+  s->received = 0;
+  int count = take_events(s);
   napi_handle_scope scope;
   napi_value happened, global, argument, result;
-  if (napi_open_handle_scope(s->env, &scope) != napi_ok) return 0;
+  if (count == 0 || napi_open_handle_scope(s->env, &scope) != napi_ok) return;
   if (napi_get_reference_value(s->env, s->happened, &happened) == napi_ok &&
       napi_get_global(s->env, &global) == napi_ok && napi_create_int32(s->env, count, &argument) == napi_ok &&
       napi_make_callback(s->env, NULL, global, happened, 1, &argument, &result) == napi_pending_exception) {
@@ -74,20 +98,30 @@ static int tell_once(Sockets *s) {
     if (napi_get_and_clear_last_exception(s->env, &error) == napi_ok) napi_fatal_exception(s->env, error);
   }
   napi_close_handle_scope(s->env, scope);
-  return 1;
 }
 
-/*
- * After passing on events it looks again, without waiting. Events that came meanwhile are then handled with the same
- * writes to files and sockets. With small requests that saves half the system calls. After many bytes it does not look
- * again: they are to be written while they are in the processor's cache.
- */
-static void on_happened(void *poll, int status, int events) {
-  (void)status;
-  (void)events;
-  Sockets *s = uv_handle_get_data(poll);
-  s->received = 0;
-  for (int looks = 0; looks < looks_at_once && s->received < looked_bytes && tell_once(s); looks++) continue;
+static void release_waker(int token) {
+  pthread_mutex_lock(&wakers_lock);
+  wakers[token].is_taken = false;
+  pthread_mutex_unlock(&wakers_lock);
+}
+
+/* Returns the token of a free eventfd, or 0. */
+static int take_waker(void) {
+  pthread_mutex_lock(&wakers_lock);
+  int token = 1;
+  while (token < waker_count && wakers[token].is_taken) token++;
+  if (token == waker_count) {
+    int fd = token < most_wakers ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
+    if (fd < 0) token = 0;
+    else {
+      wakers[token].fd = fd;
+      __atomic_store_n(&waker_count, token + 1, __ATOMIC_RELEASE);
+    }
+  }
+  if (token != 0) wakers[token].is_taken = true;
+  pthread_mutex_unlock(&wakers_lock);
+  return token;
 }
 
 static void on_closed(void *poll) {
@@ -107,6 +141,7 @@ static void on_cleanup(napi_async_cleanup_hook_handle handle, void *data) {
     if (s->sockets[slot].fd >= 0) close(s->sockets[slot].fd);
   uv_close(s->poll, on_closed);
   close(s->epoll);
+  if (s->waker != 0) release_waker(s->waker);
 }
 
 /* A socket with awaited events keeps the loop alive, as Node's sockets do. */
@@ -170,6 +205,37 @@ static int begin_on(napi_env env, napi_callback_info info, napi_value *given, si
   Sockets *s = *sockets = begin(env, info, given, count);
   if (s == NULL || napi_get_value_int32(env, given[0], &at) != napi_ok || at < 0 || at >= s->slots) return -1;
   return s->sockets[at].fd;
+}
+
+/* lookAgain(): the number of new events. After many bytes there are none: those are written while they are in the cache. */
+static napi_value call_look_again(napi_env env, napi_callback_info info) {
+  Sockets *s = begin(env, info, NULL, 0);
+  if (s == NULL) return refuse(env, "the sockets are not open");
+  return number(env, s->received < looked_bytes ? take_events(s) : 0);
+}
+
+/* wakeToken(): the token with which other threads wake this one, or 0. Edge-triggered, so the eventfd is never read. */
+static napi_value call_wake_token(napi_env env, napi_callback_info info) {
+  Sockets *s = begin(env, info, NULL, 0);
+  if (s == NULL) return refuse(env, "the sockets are not open");
+  int token = s->waker == 0 ? take_waker() : 0;
+  struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data.u32 = (uint32_t)waker_slot};
+  if (token != 0 && epoll_ctl(s->epoll, EPOLL_CTL_ADD, wakers[token].fd, &event) == 0) s->waker = token;
+  else if (token != 0) release_waker(token);
+  return number(env, s->waker);
+}
+
+/* wake(token), on any thread */
+static napi_value call_wake(napi_env env, napi_callback_info info) {
+  napi_value given[1];
+  size_t count = 1;
+  int32_t token;
+  if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok ||
+      napi_get_value_int32(env, given[0], &token) != napi_ok || token < 1 ||
+      token >= __atomic_load_n(&waker_count, __ATOMIC_ACQUIRE))
+    return refuse(env, "wake takes the token of a thread");
+  eventfd_write(wakers[token].fd, 1);
+  return NULL;
 }
 
 static int64_t outcome(ssize_t done) { return done < 0 ? -errno : done; }
@@ -323,7 +389,7 @@ NAPI_MODULE_INIT() {
   const Export functions[] = {
       {"open", call_open}, {"add", call_add}, {"watch", call_watch}, {"read", call_read},
       {"write", call_write}, {"sendFile", call_send_file}, {"descriptor", call_descriptor}, {"shutDown", call_shut_down},
-      {"close", call_close},
+      {"close", call_close}, {"lookAgain", call_look_again}, {"wakeToken", call_wake_token}, {"wake", call_wake},
   };
   return export_functions(env, exports, functions, sizeof functions / sizeof *functions) ? exports : NULL;
 }

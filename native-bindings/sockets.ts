@@ -9,6 +9,12 @@ export interface NativeSockets {
    * `happened(count)`: `events` has so many pairs of slot and flags. False: this Node does not support native sockets.
    */
   open(events: Int32Array, happened: (count: number) => void): boolean;
+  /** Within `happened`: replaces `events` by those that have come since, and returns their number. */
+  lookAgain(): number;
+  /** From now on `wake` with the result brings an event in `wakerSlot`. 0: there is no descriptor for that. */
+  wakeToken(): number;
+  /** May be called on any thread, also on one that has opened no sockets. */
+  wake(token: number): void;
   /** Continues a non-blocking connection under a descriptor of its own, and watches it for `pollIn`. */
   add(slot: number, fd: number): number;
   /** Sets the awaited events. Errors are always reported, except with `watchNothing`. */
@@ -35,6 +41,7 @@ export const pollHangUp = 0x10;
 /** The peer will send nothing more; there may still be bytes to read. */
 export const pollPeerDone = 0x2000;
 export const watchNothing = -1;
+export const wakerSlot = -1;
 /** How many pairs `events` can hold. */
 export const eventsAtOnce = 256;
 

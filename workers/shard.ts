@@ -21,18 +21,20 @@ import { connect } from '../engine/io/net/connect.ts';
 import { closeOffered } from '../engine/io/net/hand-over.ts';
 import { addressOfHost } from '../engine/io/net/host-lookup.ts';
 import { adopt, type Entrance, listen, receive, takeBack } from '../engine/io/net/listener.ts';
+import { threadSockets } from '../engine/io/net/native-sockets.ts';
 import { handshakeFailed, ThreadTls } from '../engine/io/net/thread-tls.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { SystemRandom } from '../engine/io/random.ts';
 import { decodeTopicConfig } from '../engine/metadata/topic-config-bytes.ts';
 import { Shard } from '../engine/shard/shard.ts';
-import type { LoopTimes, ShardEnvironment } from '../engine/shard/shard-start.ts';
+import type { LoopTimes, ShardEnvironment, WakeUps } from '../engine/shard/shard-start.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../engine/shard/shard-task.ts';
 import { ClientLog } from '../engine/threads/client-log.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
 import { canDuplicateDescriptors } from '../native-bindings/descriptors.ts';
 import { recordWalk } from '../native-bindings/record-walk.ts';
+import { nativeSockets } from '../native-bindings/sockets.ts';
 import { BackgroundPool } from './background.ts';
 import { controlCodec } from './control-codec.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
@@ -56,6 +58,16 @@ function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();
   const { user, system } = process.threadCpuUsage();
   return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000 };
+}
+
+function nativeWakeUps(): WakeUps | undefined {
+  if (nativeSockets === null) return undefined;
+  const sockets = threadSockets();
+  return {
+    onWake: (woken) => sockets?.onWake(woken) ?? 0,
+    wake: nativeSockets.wake,
+    deferTurn: sockets?.defer ?? setImmediate,
+  };
 }
 
 /** Connects a Shard to this thread: its disks, its sockets, its clock and its port to the coordinator. */
@@ -148,6 +160,7 @@ class ShardThread {
       codec: controlCodec(),
       decodeOverrides: decodeTopicConfig,
       defer: setImmediate,
+      wakeUps: nativeWakeUps(),
       jobs: this.jobs,
       lookUp: (host, found) => {
         addressOfHost(host).then(found, (error: Error) =>

@@ -96,6 +96,8 @@ export interface LentRange extends FileRange {
    * and must not be sent.
    */
   whenCut(run: () => void): void;
+  /** Makes `fd` a descriptor that stays open if this thread dies, so that other threads may use it. False: there is none. */
+  share?(): boolean;
   /** To be called once. */
   giveBack(): void;
 }

@@ -38,9 +38,13 @@ export const fetchEntry = {
   abortedCount: 26,
   /** Size of the first batch; 0 if it was not looked up. */
   firstBatch: 27,
+  /** For records that stay in a file of another thread: see `FileLoans`. */
+  loan: 28,
+  loanDescriptor: 29,
+  loanPosition: 30,
 } as const;
 
-export const fetchEntryWords = 28;
+export const fetchEntryWords = 32;
 
 /**
  * Added to the `budget` of the first partition with records: its first batch is answered even if it exceeds every

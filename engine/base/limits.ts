@@ -176,8 +176,6 @@ export const limits = {
   throttledAtOnceMs: 5000,
   /** Connections beyond max.connections that may wait for room, over all threads; further ones are closed. */
   waitingConnections: 1024,
-  /** How many idle turns a thread takes before it sleeps while another thread owes it an answer. */
-  looksBeforeSleep: 6,
   /** How many inbound descriptors of one peer a turn handles. */
   descriptorsPerTurn: 1024,
   /** Batches that one descriptor lists, 36 bytes each: the list, and the reasons for refusals, must fit a chunk. */

@@ -58,6 +58,8 @@ export interface ConnectionsOptions {
   /** Whether other requests find no memory. */
   readonly isMemoryShort: () => boolean;
   readonly requestTurn: () => void;
+  /** Replaces `requestTurn` for responses, if every turn ends with a look at `hasResponses`. */
+  readonly ensureTurn?: () => void;
 }
 
 /** What happens to a new connection, and how it is counted. */
@@ -265,7 +267,12 @@ export class Connections implements RequestHandler {
     if (connection.isToFlush) return;
     connection.isToFlush = true;
     this.ready.push(connection);
-    this.options.requestTurn();
+    (this.options.ensureTurn ?? this.options.requestTurn)();
+  }
+
+  /** Whether responses wait for the next `flush`. */
+  get hasResponses(): boolean {
+    return this.ready.length > 0;
   }
 
   closed(connection: Connection, reason: string, isRefused: boolean): void {

@@ -1,3 +1,4 @@
+import { nativeSockets } from '../../native-bindings/sockets.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { Arena } from '../ring/arena.ts';
 import { Sleeper } from '../ring/wait.ts';
@@ -35,9 +36,9 @@ export class CoordinatorThread {
       buffer: memory.arena.buffer,
     });
     const onControl = (thread: number, message: unknown): void => this.receive(thread, message as ControlMessage);
-    this.mesh = new Mesh(memory.mesh, { arena, codec, onControl });
+    this.mesh = new Mesh(memory.mesh, { arena, codec, onControl, wake: nativeSockets?.wake });
     const sleeper = new Sleeper(doorbells, self, () => this.turn.request());
-    this.turn = new Turn(this.mesh, sleeper, defer, [], fatal);
+    this.turn = new Turn(this.mesh, sleeper, defer, () => false, fatal);
     this.turn.request();
   }
 

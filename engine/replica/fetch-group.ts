@@ -27,6 +27,9 @@ const noWatches: readonly Watch[] = [];
 /** In place of a chunk: the records are sent from their file. */
 export const lentChunk = -0x80000000;
 
+/** Who can send records from their files. */
+export type FileSender = 'none' | 'thisThread' | 'otherThread';
+
 /** Finds the partitions of this thread. */
 export interface PartitionSource {
   /** The partition that this shard leads, or an error code (a negative number is not a code: see `isCode`). */
@@ -54,11 +57,9 @@ export class FetchGroup {
   /** The memory that this read has taken. */
   private takenBytes = 0;
   private isCancelled = false;
-  /**
-   * Ranges of files that are sent directly, by entry; undefined if the request came from another thread, which cannot
-   * do that.
-   */
+  /** Ranges of files that are sent directly, by entry; undefined if the connection cannot do that. */
   private readonly lent: Map<number, LentRange> | undefined;
+  private readonly sharesFiles: boolean;
   /** True if an entry has an error, a divergence or records of the tier, which must be answered at once. */
   mustAnswer = false;
   readable = 0;
@@ -70,9 +71,10 @@ export class FetchGroup {
     reader: FetchReader,
     source: PartitionSource,
     memory: FetchMemory,
-    sendsFiles = false,
+    sendsFiles: FileSender = 'none',
   ) {
-    this.lent = sendsFiles ? new Map() : undefined;
+    this.lent = sendsFiles === 'none' ? undefined : new Map();
+    this.sharesFiles = sendsFiles === 'otherThread';
     this.words = words;
     this.base = base;
     this.count = count;
@@ -319,8 +321,11 @@ export class FetchGroup {
         if (!mayLend) read();
         else
           log.lend(location, minOneBatch, (range, nextOffset) => {
-            if (range === null) read();
-            else if (this.take(at, partition, range))
+            const isUsable = range !== null && (!this.sharesFiles || range.share?.() === true);
+            if (!isUsable) {
+              range?.giveBack();
+              read();
+            } else if (this.take(at, partition, range))
               this.tellAborted(at, partition, location, nextOffset, finished, again);
             else finished();
           });

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { doorbellState, doorbellStrideWords } from './layout.ts';
+import { doorbellState, doorbellStrideWords, doorbellTokenWord } from './layout.ts';
 
 /** The doorbells of `threads` threads, all awake. */
 export function createDoorbells(threads: number): SharedArrayBuffer {
@@ -8,15 +8,18 @@ export function createDoorbells(threads: number): SharedArrayBuffer {
 
 /**
  * Wakes `thread` if it said that it sleeps. To be called after publishing. True if a wake-up was sent, which costs tens
- * of microseconds; for a thread that is awake this costs one load.
+ * of microseconds; for a thread that is awake this costs one load. `wake` is needed if threads have tokens.
  */
-export function ringDoorbell(words: Int32Array, thread: number): boolean {
+export function ringDoorbell(words: Int32Array, thread: number, wake?: (token: number) => void): boolean {
   const position = thread * doorbellStrideWords;
   if (Atomics.load(words, position) !== doorbellState.asleep) return false;
   // If several threads call at once, only one sends the wake-up.
   const before = Atomics.compareExchange(words, position, doorbellState.asleep, doorbellState.awake);
   if (before !== doorbellState.asleep) return false;
-  Atomics.notify(words, position, 1);
+  const token = words[position + doorbellTokenWord]!;
+  if (token === 0) {
+    Atomics.notify(words, position, 1);
+  } else wake!(token);
   return true;
 }
 

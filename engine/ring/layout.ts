@@ -43,9 +43,13 @@ export const descriptorKind = { chunkReturn: 1, control: 2, firstOwn: 16 } as co
 export const chunkReturnWord = { count: 1, refs: 2 } as const;
 export const refsPerReturn = descriptorWords - chunkReturnWord.refs;
 
-/** Doorbells: for each thread its state, and a word with a bit for each peer that has published descriptors. */
+/**
+ * Doorbells: for each thread its state, a word with a bit for each peer that has published descriptors, and the token
+ * that wakes it (0: it waits on its state).
+ */
 export const doorbellStrideWords = apartWords;
 export const doorbellSendersWord = 1;
+export const doorbellTokenWord = 2;
 export const doorbellState = { awake: 0, asleep: 1 } as const;
 
 /**

@@ -1,5 +1,5 @@
 import { doorbellPosition } from './doorbell.ts';
-import { doorbellState } from './layout.ts';
+import { doorbellState, doorbellTokenWord } from './layout.ts';
 
 /**
  * How a thread goes to sleep without missing a descriptor. At the end of a turn:
@@ -18,11 +18,23 @@ export class Sleeper {
   private readonly rung: () => void;
   /** A wait is pending in the engine. It continues over turns that have another cause, so that waits do not pile up. */
   private waiting = false;
+  private readonly hasToken: boolean;
 
-  /** `onRing` is called from the event loop when another thread rang, never inside `sleep`. */
-  constructor(doorbells: SharedArrayBuffer, thread: number, onRing: () => void) {
+  /**
+   * `onRing` is called from the event loop when another thread rang, never inside `sleep`. `onWake` replaces
+   * `Atomics.waitAsync`, unless the token that it returns is 0.
+   */
+  constructor(
+    doorbells: SharedArrayBuffer,
+    thread: number,
+    onRing: () => void,
+    onWake?: (woken: () => void) => number,
+  ) {
     this.words = new Int32Array(doorbells);
     this.position = doorbellPosition(this.words, thread);
+    const token = onWake?.(onRing) ?? 0;
+    this.hasToken = token !== 0;
+    this.words[this.position + doorbellTokenWord] = token;
     this.rung = () => {
       this.waiting = false;
       onRing();
@@ -42,7 +54,7 @@ export class Sleeper {
   /** True: `onRing` will be called. False: another thread rang since `prepareToSleep`; take another turn. */
   sleep(): boolean {
     // A wait that was woken and whose callback is still queued counts too: the callback comes after this turn.
-    if (this.waiting) return true;
+    if (this.hasToken || this.waiting) return true;
     const wait = Atomics.waitAsync(this.words, this.position, doorbellState.asleep);
     if (!wait.async) return false;
     this.waiting = true;

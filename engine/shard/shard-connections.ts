@@ -26,6 +26,7 @@ export interface ConnectionParts {
   readonly memory: ShardIngress;
   readonly services: BrokerServices;
   readonly requestTurn: () => void;
+  readonly ensureTurn: () => void;
 }
 
 /** Makes a shard's connections, with their limits and the handlers of their requests. */
@@ -52,6 +53,7 @@ export function shardConnections(parts: ConnectionParts): Connections {
     authorizer: access.authorizer,
     isMemoryShort: () => shortage.isNow,
     requestTurn,
+    ensureTurn: parts.ensureTurn,
     moves: connectionMoves(parts),
   });
 }

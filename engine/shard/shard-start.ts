@@ -70,6 +70,8 @@ export interface ShardEnvironment {
   readonly codec: ControlCodec;
   readonly decodeOverrides: OverridesDecoder;
   readonly defer: (run: () => void) => void;
+  /** Native wake-ups between threads. Without them, turns use `defer` and threads wait with `Atomics.waitAsync`. */
+  readonly wakeUps?: WakeUps | undefined;
   /** See `Slices`. */
   readonly stepsPerSlice?: () => number;
   readonly jobs: BatchJobs & CleaningJobs;
@@ -117,6 +119,14 @@ export interface ShardEnvironment {
   readonly fatal: (error: unknown) => void;
   /** How the thread's event loop spent its time since it began. */
   readonly loopTimes?: () => LoopTimes;
+}
+
+export interface WakeUps {
+  /** Calls `woken` whenever a thread wakes this one with the returned token. */
+  readonly onWake: (woken: () => void) => number;
+  readonly wake: (token: number) => void;
+  /** Runs a turn after the events at hand. */
+  readonly deferTurn: (run: () => void) => void;
 }
 
 export interface LoopTimes {

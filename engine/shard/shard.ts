@@ -19,11 +19,10 @@ import { recordShardGauges } from '../metrics/shard-gauges.ts';
 import type { ShareQuestion } from '../protocol/share-calls.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
-import { Arena } from '../ring/arena.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { CredentialTable } from '../security/sasl/credential-table.ts';
 import { MemoryShortage } from '../threads/memory-shortage.ts';
-import { type LinkDescription, Mesh } from '../threads/mesh.ts';
+import type { LinkDescription, Mesh } from '../threads/mesh.ts';
 import type { ControlMessage } from '../threads/messages.ts';
 import { activity, Pulse } from '../threads/pulse.ts';
 import { Turn } from '../threads/turn.ts';
@@ -36,6 +35,7 @@ import { ShardTopics } from './groups/shard-topics.ts';
 import type { BarrierQuestion } from './handoff/handoff-messages.ts';
 import { PlacedProduce } from './handoff/placed-produce.ts';
 import { ShardHandoffs } from './handoff/shard-handoffs.ts';
+import { LoopMeter } from './loop-meter.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
@@ -52,8 +52,9 @@ import { ShardConfig } from './shard-config.ts';
 import { shardConnections } from './shard-connections.ts';
 import { ShardDeltas } from './shard-deltas.ts';
 import { HeapBudget, ShardIngress } from './shard-ingress.ts';
+import { shardMesh } from './shard-mesh.ts';
 import { shardServices } from './shard-services.ts';
-import type { LoopTimes, ShardEnvironment, ShardStart } from './shard-start.ts';
+import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 import { countStats, type ShardStats } from './shard-stats.ts';
 import { ShardShares } from './share/shard-shares.ts';
 import type { ShareStateQuestion } from './share-state/local-coordinators.ts';
@@ -114,8 +115,7 @@ export class Shard {
   private cluster: ClusterView;
   private dirty: { submit(): void }[] = [];
   private readonly fetchSessions: FetchSessionCache;
-  /** The part of the loop's times that is already counted. */
-  private loopToldMs: LoopTimes = { busyMs: 0, idleMs: 0, cpuMs: 0 };
+  private readonly loopMeter = new LoopMeter();
 
   constructor(start: ShardStart, environment: ShardEnvironment) {
     this.start = start;
@@ -133,7 +133,7 @@ export class Shard {
     this.config = new ShardConfig(start.properties, topics, decodeOverrides, lookUp, start.schemaIds);
     this.access = new ShardAccess(start, environment, this.config);
     this.metrics.listeners = this.config.effective.fixed.listeners.map(({ listener }) => listener);
-    this.mesh = this.createMesh();
+    this.mesh = shardMesh(start.memory, environment, this.shortage, (thread, message) => this.receive(thread, message));
     const requestTurn = (): void => this.turn.request();
     this.checkpoints = { all: this.checkpointRequests('all'), 'log-starts': this.checkpointRequests('log-starts') };
     this.replication = this.createReplication();
@@ -232,15 +232,7 @@ export class Shard {
       ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();
-    if (loop === undefined) return;
-    const busyMs = loop.busyMs - this.loopToldMs.busyMs;
-    const idleMs = loop.idleMs - this.loopToldMs.idleMs;
-    this.metrics.add('busyMs', busyMs);
-    this.metrics.add('idleMs', idleMs);
-    // The first beat covers the start of the thread.
-    if (this.loopToldMs.cpuMs > 0)
-      this.pulse.tellLoad((loop.cpuMs - this.loopToldMs.cpuMs) / Math.max(1, busyMs + idleMs));
-    this.loopToldMs = loop;
+    if (loop !== undefined) this.loopMeter.note(loop, this.metrics, this.pulse);
   }
 
   stats(): ShardStats {
@@ -302,30 +294,26 @@ export class Shard {
 
   private createTurn(requestTurn: () => void): Turn {
     const { doorbells, self } = this.start.memory.mesh;
-    const { defer, fatal } = this.environment;
-    const steps = [
-      () => this.submit(),
-      () => this.connections.flush(),
-      () => this.waiters.retry(),
-      () => this.submit(),
-      () => this.connections.flush(),
-      () => this.fetch.tellGuests(),
-    ];
-    return new Turn(this.mesh, new Sleeper(doorbells, self, requestTurn), defer, steps, fatal, this.pulse);
+    const { wakeUps, defer, fatal } = this.environment;
+    const sleeper = new Sleeper(doorbells, self, requestTurn, wakeUps?.onWake);
+    return new Turn(this.mesh, sleeper, wakeUps?.deferTurn ?? defer, () => this.work(), fatal, this.pulse);
   }
 
-  private createMesh(): Mesh {
-    const { memory } = this.start;
-    const { codec } = this.environment;
-    const arena = new Arena({
-      ...memory.arenaLimits,
-      holders: memory.threads,
-      self: memory.mesh.self,
-      buffer: memory.arena.buffer,
-      ranOut: () => this.shortage.note(),
-    });
-    const onControl = (thread: number, message: unknown): void => this.receive(thread, message as ControlMessage);
-    return new Mesh(memory.mesh, { arena, codec, onControl });
+  /** Work may free what others wait for, and only a further turn tries them again. */
+  private ensureTurn(): void {
+    if (this.waiters.size > 0) this.turn.request();
+    else this.turn.ensure();
+  }
+
+  /** See `TurnWork`. */
+  private work(): boolean {
+    this.submit();
+    this.connections.flush();
+    this.waiters.retry();
+    this.submit();
+    this.connections.flush();
+    this.fetch.tellGuests();
+    return this.dirty.length > 0 || this.connections.hasResponses;
   }
 
   private createReplication(): ShardReplication {
@@ -344,7 +332,7 @@ export class Shard {
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
       needsSubmit: (submittable) => {
         this.dirty.push(submittable);
-        this.turn.request();
+        this.ensureTurn();
       },
     });
   }
@@ -421,38 +409,16 @@ export class Shard {
     const { start, environment, config, access, metrics, pulse, shortage } = this;
     const services = this.createServices();
     this.producerIds = services.producerIds;
-    return shardConnections({
-      start,
-      environment,
-      config,
-      access,
-      metrics,
-      pulse,
-      shortage,
-      memory,
-      services,
-      requestTurn,
-    });
+    const parts = { start, environment, config, access, metrics, pulse, shortage, memory, services };
+    return shardConnections({ ...parts, requestTurn, ensureTurn: () => this.ensureTurn() });
   }
 
   private createServices(): BrokerServices {
     const { start, environment, metadata, config, produce, fetch, fetchSessions } = this;
     const { metrics, questions, forwarder, resourceConfigs, credentials, access } = this;
     return shardServices({
-      shard: this.mesh.self,
-      start,
-      environment,
-      metadata,
-      config,
-      produce,
-      fetch,
-      fetchSessions,
-      trafficSample: this.handoffs.sample,
-      metrics,
-      questions,
-      forwarder,
-      resourceConfigs,
-      access,
+      ...{ shard: this.mesh.self, start, environment, metadata, config, produce, fetch, fetchSessions, metrics },
+      ...{ questions, forwarder, resourceConfigs, access, trafficSample: this.handoffs.sample },
       calls: this.transactions.calls,
       shareState: this.shareState.client,
       watch: this.watch,

@@ -28,6 +28,10 @@ export const kind = {
   /** A watched partition has more to read than the last message said. */
   fetchMore: 23,
   fetchCancel: 24,
+  /** The sender has sent a range of the receiver's file, or no longer needs it. */
+  loanReturned: 28,
+  /** The file of a range that the receiver has borrowed is being truncated. */
+  loanTruncated: 29,
   /** The receiver has copied the bytes out of the oversize region. */
   oversizeTaken: 26,
 } as const;

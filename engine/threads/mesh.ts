@@ -42,6 +42,8 @@ export interface ControlCodec {
 }
 
 export interface MeshOptions {
+  /** Wakes the thread with this token: see `Sleeper`. */
+  readonly wake?: ((token: number) => void) | undefined;
   readonly arena: Arena;
   readonly codec: ControlCodec;
   readonly onControl: (peer: ThreadIndex, message: unknown) => void;
@@ -134,8 +136,6 @@ export class Mesh {
   /** The first `unpublishedCount` are the links that were written to. The array keeps its size. */
   private readonly unpublished: Link[] = [];
   private unpublishedCount = 0;
-  /** Requests to live peers that have no completion yet. */
-  private outstandingCount = 0;
   private readonly options: MeshOptions;
   private readonly description: MeshDescription;
 
@@ -166,7 +166,6 @@ export class Mesh {
     const dead = this.link(description.thread);
     if (dead.epoch === description.epoch) return undefined;
     dead.isDead = true;
-    this.outstandingCount -= dead.sender.credits.outstanding;
     // The successor may have announced descriptors already.
     this.ready.keep(description.thread);
     this.arena.sweep(description.thread);
@@ -215,11 +214,6 @@ export class Mesh {
     return true;
   }
 
-  /** Whether other threads still owe this one an answer. */
-  isWaiting(): boolean {
-    return this.outstandingCount > 0;
-  }
-
   /** Whether a ring may have descriptors. */
   hasInbound(): boolean {
     return this.ready.hasAny;
@@ -248,7 +242,7 @@ export class Mesh {
     const isControlSent = this.flushControl(link);
     if (link.sender.publish()) {
       this.ready.announce(link.thread);
-      ringDoorbell(this.doorbells, link.thread);
+      ringDoorbell(this.doorbells, link.thread, this.options.wake);
     }
     return areReturned && areSmallSent && isControlSent;
   }
@@ -295,9 +289,7 @@ export class Mesh {
   /** Position of a request, or -1: no credit. */
   reserveRequest(link: Link): number {
     this.wroteTo(link);
-    const position = link.sender.reserveRequest();
-    if (position !== -1 && !link.isDead) this.outstandingCount += 1;
-    return position;
+    return link.sender.reserveRequest();
   }
 
   /** This thread is done with a chunk of the peer's. */
@@ -314,7 +306,6 @@ export class Mesh {
     assert(about !== undefined, 'mesh: a completion of nothing');
     link.pending[slot] = undefined;
     link.sender.release(token);
-    if (!link.isDead) this.outstandingCount -= 1;
     return about;
   }
 

@@ -3,8 +3,8 @@ import type { Sleeper } from '../ring/wait.ts';
 import type { Mesh } from './mesh.ts';
 import { activity, type Pulse } from './pulse.ts';
 
-/** Something that a turn does after it drained the inbound rings. */
-export type TurnStep = () => void;
+/** What a turn does after it has drained the inbound rings. True: work is left for another turn. */
+export type TurnWork = () => boolean;
 
 /**
  * The rhythm of a thread. Every event (bytes on a socket, a ring of the doorbell, a finished disk operation) asks for a
@@ -15,11 +15,10 @@ export class Turn {
   private readonly mesh: Mesh;
   private readonly sleeper: Sleeper;
   private readonly defer: (run: () => void) => void;
-  private readonly steps: readonly TurnStep[];
+  private readonly work: TurnWork;
   private readonly fatal: (error: unknown) => void;
   private readonly pulse: Pulse | undefined;
   private requested = false;
-  private looksLeft: number = limits.looksBeforeSleep;
   private isTaking = false;
   private readonly run = (): void => this.take();
 
@@ -27,7 +26,7 @@ export class Turn {
     mesh: Mesh,
     sleeper: Sleeper,
     defer: (run: () => void) => void,
-    steps: readonly TurnStep[],
+    work: TurnWork,
     fatal: (error: unknown) => void,
     pulse?: Pulse,
   ) {
@@ -35,9 +34,9 @@ export class Turn {
     this.mesh = mesh;
     this.sleeper = sleeper;
     this.defer = defer;
-    this.steps = steps;
+    this.work = work;
     this.fatal = fatal;
-    mesh.onWrote = () => this.wrote();
+    mesh.onWrote = () => this.ensure();
   }
 
   request(): void {
@@ -47,26 +46,9 @@ export class Turn {
     this.defer(this.run);
   }
 
-  /**
-   * Something was written for another thread. A turn under way publishes it at its end; otherwise this asks for a turn.
-   */
-  wrote(): void {
+  /** For work that a turn under way does itself, or reports as left: no further turn is needed then. */
+  ensure(): void {
     if (!this.isTaking) this.request();
-  }
-
-  /**
-   * While other threads owe this one an answer, it looks a few more times before it sleeps. An answer that comes
-   * meanwhile saves a wake-up, which costs more than looking.
-   */
-  private lookAgain(): boolean {
-    if (this.looksLeft === 0 || !this.mesh.isWaiting()) {
-      this.looksLeft = limits.looksBeforeSleep;
-      return false;
-    }
-    this.looksLeft -= 1;
-    this.requested = true;
-    this.defer(this.run);
-    return true;
   }
 
   private take(): void {
@@ -76,17 +58,16 @@ export class Turn {
     this.pulse?.doing(activity.rings);
     try {
       const more = this.mesh.drain(limits.descriptorsPerTurn);
-      for (const step of this.steps) step();
+      const isLeft = this.work();
       // No doorbell rings when a ring has room again, so what found no room asks for another turn.
       const waiting = this.mesh.publish();
       this.isTaking = false;
       this.pulse?.doing(activity.waiting);
       if (this.requested) return;
-      if (more || waiting) {
+      if (more || isLeft || waiting) {
         this.request();
         return;
       }
-      if (this.lookAgain()) return;
       this.sleeper.prepareToSleep();
       if (this.mesh.hasInbound() || !this.sleeper.sleep()) this.request();
     } catch (error) {

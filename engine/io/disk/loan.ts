@@ -1,3 +1,4 @@
+import { closeDuplicate, duplicateDescriptor } from '../../../native-bindings/descriptors.ts';
 import { assert } from '../../base/assert.ts';
 import type { LentRange } from '../../base/disk.ts';
 import type { Listed } from '../../base/roster.ts';
@@ -6,7 +7,7 @@ import type { RealFile } from './real-file.ts';
 /** A part of a RealFile that is being sent. */
 export class Loan implements LentRange, Listed {
   place = -1;
-  readonly fd: number;
+  fd: number;
   readonly positionBytes: number;
   lengthBytes: number;
   readonly #file: RealFile;
@@ -27,12 +28,22 @@ export class Loan implements LentRange, Listed {
     else this.#onCut = run;
   }
 
+  share(): boolean {
+    const file = this.#file;
+    file.sharedFd ??= duplicateDescriptor(file.fd);
+    if (file.sharedFd !== null) this.fd = file.sharedFd;
+    return file.sharedFd !== null;
+  }
+
   giveBack(): void {
     const file = this.#file;
     assert(file.lent.delete(this), `a range of ${file.path} is given back twice`);
     this.#onCut = undefined;
     file.inFlight--;
-    if (file.lent.size === 0) file.owner.lentNoMore(file);
+    if (file.lent.size > 0) return;
+    if (file.sharedFd !== null) closeDuplicate(file.sharedFd);
+    file.sharedFd = null;
+    file.owner.lentNoMore(file);
   }
 
   /** The file is about to be cut. */

@@ -24,6 +24,8 @@ export class RealFile implements DiskFile {
   writes = 0;
   /** Ranges that are lent. They count as in flight but not as pending, because nothing waits for slow readers. */
   readonly lent = new Roster<Loan>();
+  /** A second descriptor while ranges are lent to other threads. Node closes the first when this thread ends. */
+  sharedFd: number | null = null;
   closed = false;
   /** The file was closed while ranges were lent: the descriptor is closed when the last of them is given back. */
   outlivesClose = false;

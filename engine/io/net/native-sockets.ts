@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers';
 import {
   eventsAtOnce,
   type NativeSockets,
@@ -7,7 +8,10 @@ import {
   pollIn,
   pollOut,
   pollPeerDone,
+  wakerSlot,
 } from '../../../native-bindings/sockets.ts';
+
+const looksAtOnce = 3;
 
 /** A connection that is told when its socket can be read from or written to. */
 export interface PolledSocket {
@@ -27,13 +31,15 @@ class SocketTable {
    */
   readonly #freedMeanwhile: number[] = [];
   #isTelling = false;
+  #afterEvents: (() => void) | undefined;
+  readonly #wakeListeners: (() => void)[] = [];
 
   constructor(native: NativeSockets) {
     this.native = native;
   }
 
   open(): boolean {
-    return this.native.open(this.#events, (count) => this.#tell(count));
+    return this.native.open(this.#events, (count) => this.#happened(count));
   }
 
   /** Returns the socket's slot, with a descriptor of its own, or the negative errno. The caller still owns `fd`. */
@@ -60,21 +66,53 @@ class SocketTable {
     this.native.close(slot, reset ? 1 : 0);
   }
 
-  #tell(count: number): void {
-    const events = this.#events;
+  /** Has `woken` called whenever another thread uses the token that is returned. 0: that is not possible. */
+  onWake(woken: () => void): number {
+    this.#wakeListeners.push(woken);
+    return this.native.wakeToken();
+  }
+
+  /** Runs a function after the events at hand. That is cheaper than `setImmediate` while they are those of sockets. */
+  readonly defer = (run: () => void): void => {
+    if (this.#isTelling && this.#afterEvents === undefined) this.#afterEvents = run;
+    else setImmediate(run);
+  };
+
+  /**
+   * Events that come while others are handled share their writes to files and sockets. With small requests that saves
+   * half the system calls.
+   */
+  #happened(count: number): void {
     this.#isTelling = true;
     try {
-      for (let index = 0; index < count; index++) {
-        const slot = events[2 * index]!;
-        const flags = events[2 * index + 1]!;
-        // The next read tells the error.
-        if ((flags & (pollIn | pollError | pollHangUp | pollPeerDone)) !== 0) this.#sockets[slot]?.readable();
-        if ((flags & pollOut) !== 0) this.#sockets[slot]?.writable();
-      }
+      let hasSockets = this.#tell(count);
+      for (let looks = 1; hasSockets && looks < looksAtOnce; looks++) hasSockets = this.#tell(this.native.lookAgain());
     } finally {
       this.#isTelling = false;
       while (this.#freedMeanwhile.length > 0) this.#free.push(this.#freedMeanwhile.pop()!);
+      const run = this.#afterEvents;
+      this.#afterEvents = undefined;
+      run?.();
     }
+  }
+
+  /** False: no socket had an event. */
+  #tell(count: number): boolean {
+    const events = this.#events;
+    let hasSockets = false;
+    for (let index = 0; index < count; index++) {
+      const slot = events[2 * index]!;
+      const flags = events[2 * index + 1]!;
+      if (slot === wakerSlot) {
+        for (const woken of this.#wakeListeners) woken();
+        continue;
+      }
+      hasSockets = true;
+      // The next read tells the error.
+      if ((flags & (pollIn | pollError | pollHangUp | pollPeerDone)) !== 0) this.#sockets[slot]?.readable();
+      if ((flags & pollOut) !== 0) this.#sockets[slot]?.writable();
+    }
+    return hasSockets;
   }
 }
 

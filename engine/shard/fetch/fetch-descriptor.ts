@@ -10,6 +10,7 @@ export const fetchArgument = {
   /** Wide. */
   brokerEpoch: 10,
   rack: 12,
+  takesFiles: 13,
   readable: 7,
   mustAnswer: 8,
   isStarved: 9,

@@ -3,7 +3,7 @@ import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
 import { FreshMap } from '../../base/fresh-map.ts';
 import { limits } from '../../base/limits.ts';
 import { type Listed, Roster } from '../../base/roster.ts';
-import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
+import { FetchGroup, lentChunk, type PartitionSource } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
@@ -11,6 +11,7 @@ import type { Link, Mesh } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, readerIn } from './fetch-descriptor.ts';
+import type { FileLoans } from './file-loans.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 
 const noChunk = -1;
@@ -31,12 +32,14 @@ export class FetchGuests {
   private readonly source: PartitionSource;
   private readonly memory: ShardFetchMemory;
   private readonly waiters: Waiters;
+  private readonly loans: FileLoans;
   /** Guests by thread and number of the part. */
   private readonly guests = new FreshMap<string, Guest>();
   /** Guests with partitions that moved since their threads were last told. */
   private readonly movedGuests = new Roster<Guest>();
 
-  constructor(mesh: Mesh, source: PartitionSource, memory: ShardFetchMemory, waiters: Waiters) {
+  constructor(mesh: Mesh, source: PartitionSource, memory: ShardFetchMemory, waiters: Waiters, loans: FileLoans) {
+    this.loans = loans;
     this.mesh = mesh;
     this.source = source;
     this.memory = memory;
@@ -77,11 +80,9 @@ export class FetchGuests {
   private probeForGuest(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const list = words[position + descriptorWord.chunk]!;
-    const count = words[position + descriptorWord.length]!;
     const part = words[position + fetchArgument.part]!;
-    const reader = readerIn(words, position);
     const base = link.arena.offsetOf(list) >> 2;
-    const group = new FetchGroup(link.arenaWords, base, count, reader, this.source, this.memory);
+    const group = this.groupOf(link, base, words, position);
     const key = `${link.thread}/${part}`;
     const guest: Guest = { place: -1, link, part, group, list };
     this.guests.set(key, guest);
@@ -89,6 +90,12 @@ export class FetchGuests {
       if (this.guests.get(key) === guest) group.watch(() => this.guestHasMoved(guest));
       this.answerGuest(link, token, group);
     });
+  }
+
+  private groupOf(link: Link, base: number, words: Int32Array, position: number): FetchGroup {
+    const count = words[position + descriptorWord.length]!;
+    const files = words[position + fetchArgument.takesFiles] === 1 ? 'otherThread' : 'none';
+    return new FetchGroup(link.arenaWords, base, count, readerIn(words, position), this.source, this.memory, files);
   }
 
   private guestHasMoved(guest: Guest): void {
@@ -126,10 +133,8 @@ export class FetchGuests {
 
   private readAtOnceForGuest(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
-    const count = words[position + descriptorWord.length]!;
-    const reader = readerIn(words, position);
     const base = link.arena.offsetOf(words[position + descriptorWord.chunk]!) >> 2;
-    const group = new FetchGroup(link.arenaWords, base, count, reader, this.source, this.memory);
+    const group = this.groupOf(link, base, words, position);
     group.probe(() => this.readGroup(link, token, group, base));
   }
 
@@ -140,7 +145,8 @@ export class FetchGuests {
       for (let index = 0; index < group.count; index++) {
         const at = base + index * fetchEntryWords;
         const chunk = link.arenaWords[at + fetchEntry.chunk]!;
-        if (this.memory.isOnHeap(chunk)) oversizeAt = at;
+        if (chunk === lentChunk) this.loans.lend(link, at, group.lentFor(at));
+        else if (this.memory.isOnHeap(chunk)) oversizeAt = at;
         else if (chunk !== noChunk) this.mesh.handOver(chunk, link);
         const aborted = link.arenaWords[at + fetchEntry.abortedChunk]!;
         if (aborted !== noChunk) this.mesh.handOver(aborted, link);

@@ -23,6 +23,7 @@ import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, putReader } from './fetch-descriptor.ts';
 import { FetchGuests } from './fetch-guests.ts';
+import { FileLoans } from './file-loans.ts';
 import { type FetchPart, type FetchStep, newPart, RoutedFetch } from './routed-fetch.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 
@@ -50,6 +51,7 @@ export class FetchRouter implements FetchPort {
   /** Parts of other threads, by number. */
   private readonly remoteParts = new FreshMap<number, { readonly call: RoutedFetch; readonly part: FetchPart }>();
   private readonly guests: FetchGuests;
+  private readonly loans: FileLoans;
   private nextPart = 1;
   private readonly waiters: Waiters;
 
@@ -68,7 +70,8 @@ export class FetchRouter implements FetchPort {
     this.source = source;
     this.memory = memory;
     this.clock = clock;
-    this.guests = new FetchGuests(mesh, source, memory, waiters);
+    this.loans = new FileLoans(mesh);
+    this.guests = new FetchGuests(mesh, source, memory, waiters, this.loans);
     mesh.handle(kind.fetchDone, (link, words, position) => this.complete(link, words, position));
     mesh.handle(kind.fetchMore, (_link, words, position) => this.partMoved(words, position));
   }
@@ -99,9 +102,9 @@ export class FetchRouter implements FetchPort {
     return routed;
   }
 
-  /** Fetches that this thread leads, and parts of fetches that other threads lead. */
+  /** Fetches that this thread leads, and parts of fetches and files that it shares with other threads. */
   counts(): { readonly calls: number; readonly guests: number } {
-    return { calls: this.calls.size, guests: this.guests.size };
+    return { calls: this.calls.size, guests: this.guests.size + this.loans.size };
   }
 
   /** Whether there are records that the reader may have, according to what the owner last published to all threads. */
@@ -119,6 +122,7 @@ export class FetchRouter implements FetchPort {
     }
     this.calls.each((call) => this.perform(call, call.peerDied(link.thread)));
     this.guests.failPeer(link);
+    this.loans.failPeer(link);
   }
 
   /** A step of every turn: tells other threads which of their partitions moved. */
@@ -254,7 +258,7 @@ export class FetchRouter implements FetchPort {
     if (chunk === noChunk) return;
     const lengthBytes = words[at + fetchEntry.length]!;
     if (chunk === lentChunk) {
-      const lent = part.local!.lentFor(at);
+      const lent = part.link === undefined ? part.local!.lentFor(at) : this.loans.borrow(part.link, words, at);
       target.records = { lengthBytes, where: lent, lent, release: () => lent.giveBack() };
     } else if (chunk === oversizeChunk) {
       target.records = { lengthBytes, where: part.oversize!, release: () => {} };
@@ -282,6 +286,7 @@ export class FetchRouter implements FetchPort {
     words[position + descriptorWord.length] = part.targets.length;
     words[position + fetchArgument.part] = part.number;
     putReader(words, position, call.call.reader);
+    words[position + fetchArgument.takesFiles] = call.call.takesFiles ? 1 : 0;
     // The owner writes into the list as long as it works or watches.
     const isRead = what === kind.fetchRead || what === kind.fetchAtOnce;
     if (what === kind.fetchProbe || what === kind.fetchAtOnce) this.mesh.arena.hold(part.list, link.thread);
@@ -320,7 +325,15 @@ export class FetchRouter implements FetchPort {
   private localPart(call: FetchCall, targets: readonly FetchTarget[]): FetchPart {
     const words = new Int32Array(targets.length * fetchEntryWords);
     fillEntries(targets, words, 0);
-    const local = new FetchGroup(words, 0, targets.length, call.reader, this.source, this.memory, call.takesFiles);
+    const local = new FetchGroup(
+      words,
+      0,
+      targets.length,
+      call.reader,
+      this.source,
+      this.memory,
+      call.takesFiles ? 'thisThread' : 'none',
+    );
     const thread = this.mesh.self;
     return { ...newPart, number: 0, thread, targets, words, base: 0, local, link: undefined, list: noChunk };
   }

@@ -85,7 +85,7 @@ export function startCoordinatorEnd(memory: ProcessMemory, { defer, forward, fai
     },
   });
   const sleeper = new Sleeper(description.doorbells, self, () => turn.request());
-  const turn: Turn = new Turn(mesh, sleeper, defer, [], failed);
+  const turn: Turn = new Turn(mesh, sleeper, defer, () => false, failed);
   turn.request();
   return {
     renewLink(link: LinkDescription): void {

@@ -86,9 +86,7 @@ test('what is sent from files and what is sent from memory are the same, in one 
       assert.deepEqual(answer, expected);
       const records = recordsIn(answer).reduce((sum, one) => sum + one!.length, 0);
       const fromFiles = client.fileBytes - before;
-      // Other shards' records come by memory.
-      if (shards === 1) assert.equal(fromFiles, records);
-      else assert.ok(fromFiles > 0 && fromFiles < records, `${fromFiles} of ${records}`);
+      assert.equal(fromFiles, records);
     }
   }
 });
@@ -109,6 +107,21 @@ test('a reader that takes its time holds no memory, and gets what was there when
   await answerTo(group, producer);
   client.release();
   assert.deepEqual(recordsIn(await answerTo(group, client)), recordsIn(expected));
+});
+
+test('another shard keeps its files lent until they are sent, or the reader is gone', async (t) => {
+  const group = await filledGroup(t, 2);
+  const loans = (): number[] => group.shards.map((shard) => shard.stats().fetchGuests);
+  for (const end of ['release', 'close'] as const) {
+    const client = group.connect(0, new FileClient());
+    client.holdsWrites = true;
+    client.send(fetch(0));
+    while (client.heldWrites === 0) await group.settle();
+    assert.deepEqual(loans(), [3, 3]);
+    client[end]();
+    await group.settle();
+    assert.deepEqual(loans(), [0, 0]);
+  }
 });
 
 test('a follower that is far behind is sent what is committed from files, and all else from memory', async (t) => {

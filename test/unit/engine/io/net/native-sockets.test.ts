@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threadSockets } from '#engine/io/net/native-sockets.ts';
+import { createDoorbells, ringDoorbell } from '#engine/ring/doorbell.ts';
+import { Sleeper } from '#engine/ring/wait.ts';
 import { acceptedConnection } from '../../../../support/worlds/accepted-connection.ts';
 import { MemoryEvents, WriteLedger } from '../../../../support/worlds/memory-events.ts';
 
@@ -48,4 +50,28 @@ test('a connection that waited to be read has all that its peer sent meanwhile',
   await events.until(() => events.receivedBytes === 'here'.length + 1000);
   client.end();
   await events.until(() => events.hasEnded);
+});
+
+test('a thread that sleeps is woken through its token each time, and takes its turn at once', { skip }, async (t) => {
+  // A wait for the doorbell does not keep the event loop alive.
+  const keepAlive = setInterval(() => {}, 1000);
+  t.after(() => clearInterval(keepAlive));
+  const doorbells = createDoorbells(1);
+  const order: string[] = [];
+  let woken = (): void => {};
+  const onRing = (): void => {
+    setImmediate(() => woken());
+    sockets!.defer(() => order.push('turn'));
+  };
+  const sleeper = new Sleeper(doorbells, 0, onRing, (listener) => sockets!.onWake(listener));
+  for (let round = 1; round <= 3; round++) {
+    sleeper.prepareToSleep();
+    assert.equal(sleeper.sleep(), true);
+    assert.equal(ringDoorbell(new Int32Array(doorbells), 0, sockets!.native.wake), true);
+    const turns = await new Promise((resolve) => {
+      woken = () => resolve(order.length);
+    });
+    assert.equal(turns, round);
+  }
+  assert.throws(() => sockets!.native.wake(4000), /the token of a thread/);
 });

@@ -1,0 +1,19 @@
+import type { Metrics } from '../metrics/metrics.ts';
+import type { Pulse } from '../threads/pulse.ts';
+import type { LoopTimes } from './shard-start.ts';
+
+/** Turns the times of a shard's event loop into metrics, and into the load by which shards are added. */
+export class LoopMeter {
+  private last: LoopTimes | undefined;
+
+  note(times: LoopTimes, metrics: Metrics, pulse: Pulse): void {
+    const { last } = this;
+    const busyMs = times.busyMs - (last?.busyMs ?? 0);
+    const idleMs = times.idleMs - (last?.idleMs ?? 0);
+    metrics.add('busyMs', busyMs);
+    metrics.add('idleMs', idleMs);
+    // The first interval covers the start of the thread.
+    pulse.tellLoad(last === undefined ? 0 : (times.cpuMs - last.cpuMs) / Math.max(1, busyMs + idleMs));
+    this.last = times;
+  }
+}

@@ -26,9 +26,7 @@ import { keepUp, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
-
-/** How often a look-up is repeated because segments were replaced meanwhile. */
-const mostTries = 4;
+import { whileGone } from './while-gone.ts';
 
 /**
  * One partition's log, made by `openLog`. All calls are on the thread that owns it. Calls that need the disk end in a
@@ -306,11 +304,11 @@ export class PartitionLog {
 
   /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
-    this.#whileGone((answer) => lookUpOffset(this.#state, timestampMs, answer), done);
+    whileGone(this.#state, (answer) => lookUpOffset(this.#state, timestampMs, answer), done);
   }
 
   timeAtOffset(offset: number, bound: number, done: LogDone<number>): void {
-    this.#whileGone((answer) => timeAtOffset(this.#state, offset, bound, answer), done);
+    whileGone(this.#state, (answer) => timeAtOffset(this.#state, offset, bound, answer), done);
   }
 
   /** False if `abortedTransactions` will certainly find none. */
@@ -320,7 +318,7 @@ export class PartitionLog {
 
   /** Aborted transactions that overlap [fetchOffset, upperBound), for read_committed readers. */
   abortedTransactions(fetchOffset: number, upperBound: number, done: LogDone<AbortedTransaction[]>): void {
-    this.#whileGone((answer) => collectAborted(this.#state, fetchOffset, upperBound, answer), done);
+    whileGone(this.#state, (answer) => collectAborted(this.#state, fetchOffset, upperBound, answer), done);
   }
 
   /**
@@ -410,7 +408,7 @@ export class PartitionLog {
   }
 
   readBeginning(done: LogDone<LogBeginning>): void {
-    this.#whileGone((answer) => readBeginning(this.#state, answer), done);
+    whileGone(this.#state, (answer) => readBeginning(this.#state, answer), done);
   }
 
   /**
@@ -497,14 +495,5 @@ export class PartitionLog {
       state.cleaning.whenEnded.push(run);
       state.cleaning.stop();
     }
-  }
-
-  /** Repeats a question if segments were replaced or deleted while it was answered. */
-  #whileGone<T>(ask: (answer: LogDone<T>) => void, done: LogDone<T>, tries = mostTries): void {
-    ask((error, value) => {
-      const isGone = error instanceof LogError && error.reason === 'gone' && !this.#state.isClosed;
-      if (isGone && tries > 1) this.#whileGone(ask, done, tries - 1);
-      else done(error, value);
-    });
   }
 }

@@ -2,6 +2,7 @@
 import { ratio } from '../../bench/figures.ts';
 import { manyPartitions, noResults } from './render.ts';
 import { isCold, newestRuns, type Run } from './runs.ts';
+import { newestShardRuns } from './shards.ts';
 
 export type Language = 'english' | 'chinese';
 type Texts = Readonly<Record<Language, string>>;
@@ -46,6 +47,11 @@ const javaClients = [
   ['java-fetch', 'records/s'],
 ] as const;
 
+const fourShards: Texts = {
+  english: 'the CPU time for each GB that is produced at 50 MB/s, with four shards kept in use',
+  chinese: '固定使用四个分片、以 50 MB/s 写入时每 GB 数据所用的 CPU 时间',
+};
+
 interface Sentences {
   ratio(times: string, text: string): string;
   readonly to: string;
@@ -84,6 +90,8 @@ export function renderHeadlines(runs: readonly Run[], language: Language = 'engl
     .map((times) => times.toFixed(1))
     .sort();
   if (withJava.length > 0) lines.push(words.ratio([...new Set(withJava)].join(words.to), words.javaClients));
+  const sharded = ratioTo(newestShardRuns(runs)?.get('fixed-load produce shards=4'), 'broker CPU s/GB');
+  if (sharded !== null) lines.push(words.ratio(rounded(sharded), fourShards[language]));
   const many = newest.get(manyPartitions)?.summary.ours;
   if (many !== undefined) {
     const [made, started] = ['create s', 'start s'].map((figure) => many[figure]!.median.toFixed(0));

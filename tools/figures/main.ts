@@ -7,6 +7,7 @@ import { renderOverview, renderProvenance, renderWeakSpots } from './overview.ts
 import { overviewChart } from './overview-charts.ts';
 import { renderFigures } from './render.ts';
 import { type Run, readRuns } from './runs.ts';
+import { renderProjection, renderShards } from './shards.ts';
 import { renderSoaks } from './soaks.ts';
 
 interface Part {
@@ -19,6 +20,8 @@ interface Part {
 const parts: readonly Part[] = [
   { page: 'docs/performance.md', marker: 'weak spots', render: renderWeakSpots },
   { page: 'docs/performance.md', marker: 'figures', render: renderOverview },
+  { page: 'docs/performance.md', marker: 'shards', render: renderShards },
+  { page: 'docs/performance.md', marker: 'projection', render: renderProjection },
   { page: 'docs/performance.md', marker: 'soaks', render: () => renderSoaks('linked') },
   { page: 'docs/performance.md', marker: 'provenance', render: renderProvenance },
   { page: 'docs/all-figures.md', marker: 'figures', render: renderFigures },

@@ -296,10 +296,7 @@ export class FakeBroker {
     return {
       ...testAuthentication(config.fixed, clock, logger),
       nodeId: 1,
-      shard: 0,
-      shards,
-      placement: metadata.placement,
-      trafficSample: new TrafficSample(),
+      ...{ shard: 0, shards, placement: metadata.placement, trafficSample: new TrafficSample() },
       clock,
       random: new SeededRandom(2),
       logger,

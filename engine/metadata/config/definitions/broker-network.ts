@@ -25,7 +25,7 @@ metric.reporters | LIST | org.apache.kafka.common.metrics.JmxReporter | list | l
 metrics.num.samples | INT | 2 | [1,...] | low | read-only, no effect | How many samples rates are computed over.
 metrics.recording.level | STRING | INFO | | low | read-only, no effect | How much is measured: INFO, DEBUG or TRACE.
 metrics.sample.window.ms | LONG | 30000 | [1,...] | low | read-only, no effect | Length of one of those samples.
-num.io.threads | INT | 8 | [1,...] | high | cluster-wide | Number of shards, the threads that own partitions and serve connections, but never more than the machine has cores (see millrace.shards.max). If it is not set, there is one less than there are cores, and at least one. It is read at start: a change while the broker runs is accepted and described, as with Apache Kafka, and the shards stay.
+num.io.threads | INT | 8 | [1,...] | high | cluster-wide | Largest number of shards, the threads that own partitions and serve connections, but never more than the machine has cores (see millrace.shards.max and millrace.shards.min). If it is not set, the limit is one less than there are cores, and at least one. It is read at start: a change while the broker runs is accepted and described, as with Apache Kafka, and the shards stay.
 num.network.threads | INT | 3 | [1,...] | high | cluster-wide, no effect | Network threads of a listener in Apache Kafka. Here the shards read and write sockets themselves.
 num.partitions | INT | 1 | [1,...] | medium | read-only | Partitions of topics that are created automatically, or created with -1 partitions.
 producer.purgatory.purge.interval.requests | INT | 1000 | | medium | read-only, no effect | After how many answered requests Apache Kafka sweeps its list of waiting Produce requests.

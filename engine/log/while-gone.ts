@@ -1,0 +1,19 @@
+import { type LogDone, LogError } from './log-error.ts';
+import type { LogState } from './log-state.ts';
+
+/** How often a look-up is repeated because segments were replaced meanwhile. */
+const mostTries = 4;
+
+/** Repeats a question if segments were replaced or deleted while it was answered. */
+export function whileGone<T>(
+  state: LogState,
+  ask: (answer: LogDone<T>) => void,
+  done: LogDone<T>,
+  tries = mostTries,
+): void {
+  ask((error, value) => {
+    const isGone = error instanceof LogError && error.reason === 'gone' && !state.isClosed;
+    if (isGone && tries > 1) whileGone(state, ask, done, tries - 1);
+    else done(error, value);
+  });
+}

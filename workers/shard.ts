@@ -21,7 +21,7 @@ import { connect } from '../engine/io/net/connect.ts';
 import { closeOffered } from '../engine/io/net/hand-over.ts';
 import { addressOfHost } from '../engine/io/net/host-lookup.ts';
 import { adopt, type Entrance, listen, receive, takeBack } from '../engine/io/net/listener.ts';
-import { threadSockets } from '../engine/io/net/native-sockets.ts';
+import { threadSockets, wakeThread } from '../engine/io/net/native-sockets.ts';
 import { handshakeFailed, ThreadTls } from '../engine/io/net/thread-tls.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { SystemRandom } from '../engine/io/random.ts';
@@ -34,7 +34,6 @@ import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
 import { canDuplicateDescriptors } from '../native-bindings/descriptors.ts';
 import { recordWalk } from '../native-bindings/record-walk.ts';
-import { nativeSockets } from '../native-bindings/sockets.ts';
 import { BackgroundPool } from './background.ts';
 import { controlCodec } from './control-codec.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
@@ -61,11 +60,11 @@ function loopTimes(): LoopTimes {
 }
 
 function nativeWakeUps(): WakeUps | undefined {
-  if (nativeSockets === null) return undefined;
+  if (wakeThread === undefined) return undefined;
   const sockets = threadSockets();
   return {
     onWake: (woken) => sockets?.onWake(woken) ?? 0,
-    wake: nativeSockets.wake,
+    wake: wakeThread,
     deferTurn: sockets?.defer ?? setImmediate,
   };
 }

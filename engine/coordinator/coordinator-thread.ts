@@ -1,5 +1,5 @@
-import { nativeSockets } from '../../native-bindings/sockets.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
+import { wakeThread } from '../io/net/native-sockets.ts';
 import { Arena } from '../ring/arena.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { type ControlCodec, type LinkDescription, Mesh } from '../threads/mesh.ts';
@@ -36,7 +36,7 @@ export class CoordinatorThread {
       buffer: memory.arena.buffer,
     });
     const onControl = (thread: number, message: unknown): void => this.receive(thread, message as ControlMessage);
-    this.mesh = new Mesh(memory.mesh, { arena, codec, onControl, wake: nativeSockets?.wake });
+    this.mesh = new Mesh(memory.mesh, { arena, codec, onControl, wake: wakeThread });
     const sleeper = new Sleeper(doorbells, self, () => this.turn.request());
     this.turn = new Turn(this.mesh, sleeper, defer, () => false, fatal);
     this.turn.request();

@@ -116,6 +116,9 @@ class SocketTable {
   }
 }
 
+/** Wakes the thread that got this token from `onWake`. Without native sockets no thread has a token. */
+export const wakeThread = nativeSockets?.wake;
+
 let table: SocketTable | null | undefined;
 
 /** The sockets of this thread, made at the first call; null if there are none, and Node's streams are used. */

@@ -211,6 +211,11 @@ export class ShardReplicas implements PartitionSource {
     const hasNoLog = runtime.logDirectory(row) < 0 && runtime.futureDirectory(row) < 0;
     if (hasNoLog && partitions.replicaCount(row) === 1 && !this.partitions.has(row)) return;
     if (!this.owns(row)) return;
+    if (!hasNoLog && !partitions.hasReplica(row, this.options.nodeId)) {
+      // The image that took the replica away was sent to a thread that has died.
+      this.remove({ ...identityOf(this.options.metadata, row), topicDeleted: false });
+      return;
+    }
     const isMoving = runtime.futureDirectory(row) >= 0;
     if (!isMoving && this.needsRecovery(row)) this.unrecovered.add(row);
     this.update(row, true);

@@ -39,12 +39,12 @@ export class SlotRelease {
 
   constructor(options: SlotReleaseOptions, slots: readonly Slot[]) {
     this.options = options;
-    const { placement, partitions } = options.replicas.metadata;
+    const { placement, partitions, runtime } = options.replicas.metadata;
+    // A log outlives its replica if the shard that was told to remove it has died.
+    const isHere = (row: PartitionRow): boolean =>
+      partitions.hasReplica(row, options.nodeId) || runtime.logDirectory(row) >= 0;
     for (const [slot, rows] of placement.rowsOf(slots)) {
-      this.draining.set(
-        slot,
-        rows.filter((row) => partitions.hasReplica(row, options.nodeId)),
-      );
+      this.draining.set(slot, rows.filter(isHere));
     }
     this.deadlineMs = options.clock.monotonicMs() + handoffLimits.drainMs;
     this.behindBarrier = placement.runningShards;

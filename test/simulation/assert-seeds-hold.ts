@@ -6,10 +6,11 @@ export async function assertSeedsHold(
   t: { diagnostic(message: string): void },
   seeds: Iterable<number>,
   kind: SeedKind = {},
+  required: readonly string[] = [],
 ): Promise<void> {
   const { failures, missing, coverage } = await runSeeds(seeds, () => {}, kind);
   for (const line of coverage.table().split('\n')) t.diagnostic(line);
   const numbers = failures.map(({ seed }) => seed).join(', ');
   assert.equal(failures.length, 0, failures.length === 0 ? '' : `seeds ${numbers}\n${describeFailure(failures[0]!)}`);
-  assert.deepEqual(missing, [], 'faults and paths that no seed has shown');
+  assert.deepEqual([...missing, ...coverage.missing(required)], [], 'faults and paths that no seed has shown');
 }

@@ -2,7 +2,7 @@ import { courseFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
-import { handoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
+import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
@@ -79,7 +79,11 @@ function namesToBeSeen({
   withDamage,
   withHandoffs,
 }: SeedKind): string[] {
-  if (withHandoffs === true) return [...handoffPaths, ...(withTransactions === true ? transactionHandoffPaths : [])];
+  if (withHandoffs === true) {
+    if (withTransactions === true) return [...handoffPaths, ...transactionHandoffPaths];
+    if (withDamage === true) return [...damagePaths];
+    return [...handoffPaths, ...(withDelays || withShares || withTier ? [] : plainHandoffPaths)];
+  }
   if (withDamage === true) return [...damagePaths];
   if (withHosts === true) return [...hostPaths];
   if (withTier === true) return [...tierPaths];

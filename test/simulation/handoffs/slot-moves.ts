@@ -17,7 +17,6 @@ import { SeveralShards } from './several-shards.ts';
 export const handoffPaths = [
   'handoff of a leader',
   'handoff of a follower',
-  'handoff with unflushed sealed segments',
   'handoff to a shard that was just added',
   'handoff refused: pinned',
   'handoff refused: timed out',
@@ -28,10 +27,15 @@ export const handoffPaths = [
   'handoff in a run without faults',
 ] as const;
 
-export const sleepingHandoffPaths = ['handoff of a sleeping leader', 'handoff of a sleeping follower'] as const;
+/** What seeds show with the plain workload, which is long enough for sleep and recovery. */
+export const plainHandoffPaths = [
+  'handoff of a sleeping leader',
+  'handoff of a sleeping follower',
+  'handoff with unflushed sealed segments',
+] as const;
 export const transactionHandoffPaths = ['handoff with an open transaction'] as const;
 
-type Path = (typeof handoffPaths | typeof sleepingHandoffPaths | typeof transactionHandoffPaths)[number];
+type Path = (typeof handoffPaths | typeof plainHandoffPaths | typeof transactionHandoffPaths)[number];
 
 /** A handoff waits for the disk when it closes files, and for a restart when a shard dies. */
 const maxPausedMs = 5_000;

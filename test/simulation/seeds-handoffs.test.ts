@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byLength } from '../support/nodes/run-length.ts';
+import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { handoffMutations } from './handoffs/mutations.ts';
+import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
+import { findMutation } from './mutations/find-mutation.ts';
+import { range, withGroups } from './run-seeds.ts';
+
+const kind = { withData: true, withHandoffs: true };
+/** Only the long form has enough seeds to be sure of these. */
+const rare = ['handoff: another shard dies', 'handoff with unflushed sealed segments'];
+const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
+
+test('records survive handoffs and the deaths of shards, and clients do not notice a handoff', (t) =>
+  assertSeedsHold(t, range(1, byLength(7, 100)), kind, common));
+
+test('transactions survive handoffs', (t) =>
+  assertSeedsHold(t, range(1, byLength(5, 100)), { ...kind, withTransactions: true }, transactionHandoffPaths));
+
+/** In seed 17 a replica is reassigned to another broker while its shard is dead. */
+test('delayed records survive handoffs', (t) =>
+  assertSeedsHold(t, byLength([17], [...range(1, 20)]), { ...kind, withDelays: true }));
+
+for (const other of byLength([], ['withShares', 'withTier', 'withDamage'])) {
+  test(`handoffs combine with ${other}`, (t) => assertSeedsHold(t, range(1, 20), { ...kind, [other]: true }));
+}
+
+for (const seeds of byLength([], [range(101, 160)])) {
+  test('groups survive handoffs', (t) => assertSeedsHold(t, withGroups(seeds), kind));
+}
+
+for (const mutation of byLength([], handoffMutations)) {
+  test(`the checkers find that ${mutation.name}`, async () => {
+    assert.notEqual((await findMutation(mutation)).invariant, null);
+  });
+}

@@ -9,7 +9,7 @@ import { range, withGroups } from './run-seeds.ts';
 
 const kind = { withData: true, withHandoffs: true };
 /** Only the long form has enough seeds to be sure of these. */
-const rare = ['handoff: another shard dies', 'handoff with unflushed sealed segments'];
+const rare = ['handoff of a sleeping leader', 'handoff: another shard dies', 'handoff with unflushed sealed segments'];
 const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
 
 test('records survive handoffs and the deaths of shards, and clients do not notice a handoff', (t) =>

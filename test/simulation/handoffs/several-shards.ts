@@ -201,7 +201,10 @@ export class SeveralShards implements ShardThreads {
   #start(index: number): void {
     const { life, clock, disk, connect } = this.#options.startThread();
     const delayMs = (): number => this.#delayMs();
-    const defer = (run: () => void): void => void clock.schedule(delayMs(), run);
+    const { random } = this.#options;
+    // On a thread with slow turns, the coordinator's commands overtake what waits in the rings.
+    const turnFactor = random.oneIn(3) ? 20 : 1;
+    const defer = (run: () => void): void => void clock.schedule(Math.min(5, turnFactor * delayMs()), run);
     const askForCheckpoints = (which: CheckpointFiles): void => thread.reports.post({ kind: 'checkpoint', which });
     const thread: Thread = {
       ...{ index, life, hasImage: false },
@@ -217,7 +220,7 @@ export class SeveralShards implements ShardThreads {
       clock.schedule(tickMs, tick);
     };
     clock.schedule(tickMs, tick);
-    if (this.#isServing) clock.schedule(this.#options.random.below(50), () => thread.reports.post({ kind: 'ready' }));
+    if (this.#isServing) clock.schedule(random.below(50), () => thread.reports.post({ kind: 'ready' }));
   }
 
   /** As in workers/shard.ts. */

@@ -178,7 +178,7 @@ export class SlotMoves {
     const anyShard = (): number => random.below(placement.runningShards);
     const soonMs = (): number => random.below(random.oneIn(4) ? 20_000 : 1_500) / 1_000;
     if (random.oneIn(8)) scheduler.after(soonMs(), () => threads.stall(anyShard(), random.below(80)));
-    if (random.oneIn(12)) scheduler.after(soonMs(), () => this.kill(node, threads, anyShard()));
+    if (random.oneIn(6)) scheduler.after(soonMs(), () => this.kill(node, threads, anyShard()));
   }
 
   private kill(node: SimulatedNode, threads: SeveralShards, index: number): void {

@@ -347,6 +347,10 @@ export class ShardReplicas implements PartitionSource {
     // The topic still exists and may bring the partition back, then with a new log.
     if (!removed.topicDeleted) {
       metadata.runtime.setLogDirectory(removed.row, -1);
+      // If a shard dies while it creates the new log, its successor must not expect the old records in it.
+      metadata.runtime.setEnd(removed.row, 0, 0, 0);
+      metadata.runtime.setStart(removed.row, 0, 0);
+      metadata.runtime.setCleanedOffset(removed.row, 0);
       metadata.runtime.setFuture(removed.row, noFutureLog);
       metadata.runtime.setUnusable(removed.row, false);
     }
@@ -454,7 +458,9 @@ export class ShardReplicas implements PartitionSource {
       Atomics.add(directory.logs, 0, 1);
     }
     const isClosedHere = this.closedHere.has(row);
-    this.opener.open(directory, partition, isNew, directory.isClean || isClosedHere, (error, log) => {
+    // Files in the place of a new log were left by a shard that died while it removed them.
+    const isClosedWell = !isNew && (directory.isClean || isClosedHere);
+    this.opener.open(directory, partition, isNew, isClosedWell, (error, log) => {
       if (error !== null) {
         this.notOpened(directory, partition, isNew, error);
         release();

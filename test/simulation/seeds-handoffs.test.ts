@@ -12,8 +12,9 @@ const kind = { withData: true, withHandoffs: true };
 const rare = ['handoff of a sleeping leader', 'handoff: another shard dies', 'handoff with unflushed sealed segments'];
 const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
 
+/** In seed 8 a shard dies while it creates the log of a replica that has come back. */
 test('records survive handoffs and the deaths of shards, and clients do not notice a handoff', (t) =>
-  assertSeedsHold(t, range(1, byLength(7, 100)), kind, common));
+  assertSeedsHold(t, range(1, byLength(8, 100)), kind, common));
 
 test('transactions survive handoffs', (t) =>
   assertSeedsHold(t, range(1, byLength(5, 100)), { ...kind, withTransactions: true }, transactionHandoffPaths));

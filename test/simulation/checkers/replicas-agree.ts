@@ -6,6 +6,7 @@ import {
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
 import { dataTopic } from '../workload/records.ts';
 import { InvariantViolated } from './checker.ts';
 
@@ -21,7 +22,8 @@ interface Batch {
  */
 export function checkReplicas(cluster: Cluster, ends: readonly number[]): void {
   for (const [index, end] of ends.entries()) {
-    const logs = cluster.nodes.map(({ id, disk }) => ({ id, batches: batchesOf(disk.contents(), index) }));
+    const nodes = cluster.nodes.filter((node) => !mayHaveRemains(node, index));
+    const logs = nodes.map(({ id, disk }) => ({ id, batches: batchesOf(disk.contents(), index) }));
     const replicas = logs.filter(({ batches }) => batches.size > 0);
     const [first, ...others] = replicas;
     if (first === undefined) continue;
@@ -36,6 +38,13 @@ export function checkReplicas(cluster: Cluster, ends: readonly number[]): void {
     for (const other of others) compare(index, first, other);
     compareProducers(cluster, index);
   }
+}
+
+/** A shard that dies while it removes a replica leaves the directory, which the next start of the node sets aside. */
+function mayHaveRemains({ id, data }: SimulatedNode, index: number): boolean {
+  if (data === null || data.threads.deaths === 0) return false;
+  const row = data.rowOf(dataTopic, index);
+  return !data.columns.partitions.hasReplica(row, id) && data.columns.runtime.logDirectory(row) < 0;
 }
 
 function checkDense(index: number, { id, batches }: ReplicaLog): void {

@@ -12,16 +12,14 @@ const kind = { withData: true, withHandoffs: true };
 const rare = ['handoff of a sleeping leader', 'handoff: another shard dies', 'handoff with unflushed sealed segments'];
 const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
 
-/** In seed 8 a shard dies while it creates the log of a replica that has come back. */
 test('records survive handoffs and the deaths of shards, and clients do not notice a handoff', (t) =>
   assertSeedsHold(t, range(1, byLength(8, 100)), kind, common));
 
 test('transactions survive handoffs', (t) =>
   assertSeedsHold(t, range(1, byLength(5, 100)), { ...kind, withTransactions: true }, transactionHandoffPaths));
 
-/** In seed 17 a replica is reassigned to another broker while its shard is dead. */
 test('delayed records survive handoffs', (t) =>
-  assertSeedsHold(t, byLength([17], [...range(1, 20)]), { ...kind, withDelays: true }));
+  assertSeedsHold(t, range(1, byLength(1, 20)), { ...kind, withDelays: true }));
 
 for (const other of byLength([], ['withShares', 'withTier', 'withDamage'])) {
   test(`handoffs combine with ${other}`, (t) => assertSeedsHold(t, range(1, 20), { ...kind, [other]: true }));

@@ -26,7 +26,7 @@ export class ProcessMemory {
   private readonly arenas: ArenaDescription[];
   private readonly oversize: SharedArrayBuffer[];
   private readonly doorbells: SharedArrayBuffer;
-  /** By sender, then receiver. */
+  /** By sender, then receiver. A ring is made when one of its threads starts. */
   private readonly rings: (SharedArrayBuffer | undefined)[][];
   /** How often each thread died. The rings between two threads are renewed when either dies. */
   private readonly deaths: number[];
@@ -47,9 +47,7 @@ export class ProcessMemory {
     this.oversize = this.arenas.map(() => allocateOversize());
     this.doorbells = createDoorbells(this.threads);
     this.deaths = new Array<number>(this.threads).fill(0);
-    this.rings = Array.from({ length: this.threads }, (_, from) =>
-      Array.from({ length: this.threads }, (_, to) => (from === to ? undefined : createRing(ringLimits.slots))),
-    );
+    this.rings = Array.from({ length: this.threads }, () => []);
   }
 
   of(thread: ThreadIndex): ThreadMemory {
@@ -70,8 +68,8 @@ export class ProcessMemory {
   link(thread: ThreadIndex, peer: ThreadIndex): MeshDescription['links'][number] {
     return {
       thread: peer,
-      outbound: this.rings[thread]![peer]!,
-      inbound: this.rings[peer]![thread]!,
+      outbound: this.ring(thread, peer),
+      inbound: this.ring(peer, thread),
       arena: this.arenas[peer]!,
       oversize: this.oversize[peer]!,
       epoch: this.deaths[thread]! + this.deaths[peer]!,
@@ -83,10 +81,13 @@ export class ProcessMemory {
     this.deaths[thread]! += 1;
     this.oversize[thread] = allocateOversize();
     this.arenas[thread] = allocateArena(this.arenaLimits[thread]!);
-    for (let peer = 0; peer < this.threads; peer++) {
-      if (peer === thread) continue;
-      this.rings[thread]![peer] = createRing(this.ringLimits.slots);
-      this.rings[peer]![thread] = createRing(this.ringLimits.slots);
-    }
+    this.rings[thread] = [];
+    for (const ofPeer of this.rings) ofPeer[thread] = undefined;
+  }
+
+  private ring(from: ThreadIndex, to: ThreadIndex): SharedArrayBuffer {
+    const rings = this.rings[from]!;
+    rings[to] ??= createRing(this.ringLimits.slots);
+    return rings[to];
   }
 }

@@ -41,13 +41,14 @@ test('a log that is cut below its high watermark says so first, and takes the wa
   const elected = { leader: 3, isr: [3], leaderEpoch: leaderEpoch + 1, partitionEpoch: partitionEpoch + 1 };
   partitions[0] = { ...partitions[0]!, ...elected };
   cluster.controller.offset += 1;
-  cluster.network.mend();
   cluster.publish();
   const ends: [number, number][] = [];
   await cluster.until(() => {
     ends.push([log.highWatermark, log.logEndOffset]);
     return log.logEndOffset === 2;
   }, 'the follower is cut');
+  // Not earlier, or the new leader could copy the missing records before it learns of its election.
+  cluster.network.mend();
   assert.deepEqual(
     ends.filter(([highWatermark, end]) => highWatermark > end),
     [],

@@ -110,7 +110,12 @@ class TracingLogger extends MemoryLogger {
     const isFound = 'err' in fields && fields.err instanceof LogError && fields.err.reason === 'damaged';
     if (isFound) this.#world.coverage.count('damage is found when a log is opened');
     if ((isFound || message.includes('is damaged')) && this.#world.damage === undefined) {
-      this.#world.fail(new InvariantViolated('intact logs are not taken for damaged', `${JSON.stringify(fields)} ${'err' in fields ? String(fields.err) : message}`));
+      this.#world.fail(
+        new InvariantViolated(
+          'intact logs are not taken for damaged',
+          `${JSON.stringify(fields)} ${'err' in fields ? String(fields.err) : message}`,
+        ),
+      );
     }
     if (message.includes('refuses to truncate')) {
       this.#world.fail(new InvariantViolated('a leader has what is committed', JSON.stringify(fields)));

@@ -12,6 +12,7 @@ interface TopOptions {
   readonly interval: number;
   readonly rows?: number;
   readonly once?: boolean;
+  readonly shards?: boolean;
 }
 
 /** For each table, where no terminal sets a limit. */
@@ -23,6 +24,7 @@ export function addTop(program: Command, context: Context): void {
     .description('brokers, the busiest partitions and clients, and the groups that are furthest behind, live')
     .option('--interval <seconds>', 'the time that each view covers', wholeNumber(1, 600), 2)
     .option('--rows <count>', `the most rows of each table (default: what fits, or ${usualRows})`, wholeNumber(1))
+    .option('--shards', 'add the load of each shard, and the number of handoffs between shards')
     .option('--once', 'print one view and end, as when the output is no terminal')
     .action(async (options: TopOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
@@ -48,7 +50,7 @@ async function printOnce(watch: ClusterWatch, options: TopOptions, asJson: boole
       list.slice(0, rows),
     );
     context.say(JSON.stringify({ ...overview, partitions, clients, groups }, null, 2));
-  } else for (const { text } of screenOf(overview, rows, Number.POSITIVE_INFINITY)) context.say(text);
+  } else for (const { text } of screenOf(overview, rows, Number.POSITIVE_INFINITY, options.shards)) context.say(text);
 }
 
 /** Ends at once when told to, also while a broker is silent. */
@@ -70,7 +72,9 @@ async function showLive(watch: ClusterWatch, options: TopOptions, context: Conte
       });
       if (signal.aborted) return;
       screen.show((height) =>
-        typeof overview === 'string' ? [{ text: overview, isHeading: false }] : screenOf(overview, rows, height),
+        typeof overview === 'string'
+          ? [{ text: overview, isHeading: false }]
+          : screenOf(overview, rows, height, options.shards),
       );
       await sleep(1000 * interval, undefined, { signal });
     }

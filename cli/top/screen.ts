@@ -16,8 +16,9 @@ interface Table {
 const figureWidth = 10;
 
 /** The overview as lines: at most `mostRows` for each table but that of brokers, and `height` in all. */
-export function screenOf(overview: Overview, mostRows: number, height: number): ScreenLine[] {
+export function screenOf(overview: Overview, mostRows: number, height: number, withShards = false): ScreenLine[] {
   const tables = tablesOf(overview);
+  if (withShards) tables.splice(1, 0, shardTable(overview));
   const wanted = tables.map(({ rows }, at) => (at === 0 ? rows.length : Math.min(rows.length, mostRows)));
   const shown = share(height - 1 - 2 * tables.length, wanted);
   const sum = (key: 'bytesIn' | 'bytesOut'): string =>
@@ -46,7 +47,6 @@ function tablesOf({ brokers, partitions, clients, groups }: Overview): Table[] {
         return [bytesText(bytesIn), bytesText(bytesOut), ...counts, `${node} ${address}`];
       }),
     },
-    ...shardTable(brokers),
     {
       figures: ['IN/S', 'OUT/S', 'BROKER'],
       name: 'PARTITION',
@@ -72,22 +72,18 @@ function tablesOf({ brokers, partitions, clients, groups }: Overview): Table[] {
   ];
 }
 
-/** The busiest first. A broker with one shard has all its figures in its own row. */
-function shardTable(brokers: Overview['brokers']): Table[] {
-  const sharded = brokers.flatMap(({ node, load }) =>
-    load !== null && load.shards.length > 1 ? [{ node, ...load }] : [],
-  );
-  if (sharded.length === 0) return [];
-  const shards = sharded.flatMap(({ node, shards: own }) => own.map((shard) => ({ ...shard, node })));
-  const handoffs = sharded.reduce((sum, broker) => sum + broker.handoffs, 0);
-  const rows = shards
-    .sort((a, b) => b.busy - a.busy)
-    .map(({ node, shard, requests, busy, connections }) => {
-      return [countText(requests), `${Math.round(100 * busy)}%`, countText(connections), String(node), String(shard)];
-    });
-  return [
-    { figures: ['REQUESTS/S', 'BUSY', 'CONNS', 'BROKER'], name: `SHARD, handoffs: ${countText(handoffs)}`, rows },
-  ];
+function shardTable({ brokers }: Overview): Table {
+  const shards = brokers.flatMap(({ node, load }) => load?.shards.map((shard) => ({ ...shard, node })) ?? []);
+  const handoffs = brokers.reduce((sum, { load }) => sum + (load?.handoffs ?? 0), 0);
+  return {
+    figures: ['REQUESTS/S', 'BUSY', 'CONNS', 'BROKER'],
+    name: `SHARD, ${countText(handoffs)} handoffs`,
+    rows: shards
+      .sort((a, b) => b.busy - a.busy)
+      .map(({ node, shard, requests, busy, connections }) => {
+        return [countText(requests), `${Math.round(100 * busy)}%`, countText(connections), String(node), String(shard)];
+      }),
+  };
 }
 
 function rowText(cells: readonly string[]): string {

@@ -172,9 +172,12 @@ export class ShardShares {
     });
     this.fetches.set(fetchId, fetch);
     const nowMs = this.clock.monotonicMs();
+    const isHandedOff = (code: number, row: number): boolean =>
+      code === errorCode.NOT_LEADER_OR_FOLLOWER && !this.replicas.owns(row);
     items.forEach((item, index) => {
       const share = this.open(groupId, item);
-      if (typeof share === 'number') fetch.add(refusedDelivery(index, share));
+      // The partition has been handed off. It gives no records now, and the next fetch goes to its new owner.
+      if (typeof share === 'number') fetch.add(refusedDelivery(index, isHandedOff(share, item.row) ? 0 : share));
       else {
         share.join(memberId, nowMs);
         fetch.seats.push(new Seat(fetch, share, index));

@@ -50,6 +50,15 @@ test('top shows each broker, the busiest partition and client, and the group tha
   assert.equal(await deleteGroup(client, 'late\u001b[2J'), null);
 });
 
+test('top --shards has a row for each shard of each broker', async () => {
+  const { stdout } = await millrace('top', '--interval', '1', '--shards');
+  const rows = /SHARD, 0 handoffs\n((?:.+\n)+)/.exec(stdout)?.[1]!.trimEnd().split('\n');
+  const { brokers } = JSON.parse((await millrace('top', '--interval', '1', '--format', 'json')).stdout) as Overview;
+  const shards = brokers.flatMap(({ node, load }) => load!.shards.map(({ shard }) => `${node}  ${shard}`));
+  assert.ok(shards.length > brokers.length);
+  assert.deepEqual(rows?.map((row) => row.slice(-4)).sort(), shards);
+});
+
 test('at a terminal top draws again for a new size, ends on q, and gives the terminal back', async () => {
   const modes: boolean[] = [];
   const stdin = Object.assign(new PassThrough(), {

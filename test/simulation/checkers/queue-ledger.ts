@@ -33,6 +33,8 @@ interface Known {
 
 /** What the members of a share group were given and told, and what follows from that. */
 export class QueueLedger {
+  /** Whether brokers have several shards. */
+  hasShards = false;
   private readonly partitions: Known[][] = [];
 
   locked(lock: Lock, nowMs: number): void {
@@ -48,7 +50,7 @@ export class QueueLedger {
     }
     const before = known.lock;
     // A response that has waited for another shard can bring an earlier delivery, whose lock has expired meanwhile.
-    if (before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
+    if (this.hasShards && before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
     if (before?.isHeld && before.term === term && nowMs < before.sentMs + surelyLockedMs) {
       before.rival ??= { memberId, atMs: nowMs };
     }

@@ -52,7 +52,7 @@ test('top shows each broker, the busiest partition and client, and the group tha
 
 test('top --shards has a row for each shard of each broker', async () => {
   const { stdout } = await millrace('top', '--interval', '1', '--shards');
-  const rows = /SHARD, 0 handoffs\n((?:.+\n)+)/.exec(stdout)?.[1]!.trimEnd().split('\n');
+  const rows = /SHARD, 0 handoffs\n((?:.+\n)+)/.exec(stdout)?.[1]?.trimEnd().split('\n');
   const { brokers } = JSON.parse((await millrace('top', '--interval', '1', '--format', 'json')).stdout) as Overview;
   const shards = brokers.flatMap(({ node, load }) => load!.shards.map(({ shard }) => `${node}  ${shard}`));
   assert.ok(shards.length > brokers.length);

@@ -151,10 +151,21 @@ async function carryOut(steps: readonly Step[], tell: Say, lease?: Lease): Promi
 /** Waits until the cluster shows the changes, so that the next line of a script finds them. */
 async function settle(planning: Planning): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const [left] = changesOf((await makePlan({ ...planning, note: () => {}, noteKept: () => {} })).steps);
+    const left = await firstDifference(planning);
     if (left === undefined) return;
-    if (attempt === settling.attempts) return planning.note(`${left.kind} ${left.name} still differs: ${left.details}`);
+    if (attempt === settling.attempts) return planning.note(left);
     await sleep(settling.pauseMs);
+  }
+}
+
+async function firstDifference(planning: Planning): Promise<string | undefined> {
+  try {
+    const [left] = changesOf((await makePlan({ ...planning, note: () => {}, noteKept: () => {} })).steps);
+    return left && `${left.kind} ${left.name} still differs: ${left.details}`;
+  } catch (error) {
+    // Brokers learn of a new or deleted topic at different times.
+    if (!(error instanceof KafkaError) || error.code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION) throw error;
+    return `the cluster still differs between its brokers: ${error.message}`;
   }
 }
 

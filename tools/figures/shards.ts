@@ -41,11 +41,12 @@ export function renderShards(runs: readonly Run[]): string {
     return [text, ...cells.map((value) => `${show(value)} (${(value / peer).toFixed(2)}×)`), show(peer)];
   });
   const [run] = suite.values();
-  const doubts = new Set([...suite.values()].flatMap((each) => each.doubts ?? []));
+  const unsteady = [...suite.values()].filter(({ doubts = [] }) => doubts.length > 0).length;
+  const doubt = unsteady === 0 ? '' : ` ${unsteady} of ${suite.size} runs were unsteady; results/ has their rounds.`;
   return [
     tableOf(["broker's cost (ratio to Apache Kafka)", ...columns.map(([, title]) => title), 'Apache Kafka'], lines),
     '',
-    `${machineOf(run!)}; ${run!.at.slice(0, 10)}; commit ${run!.commit.slice(0, 8)}.${[...doubts].map((doubt) => ` † ${doubt}.`).join('')}`,
+    `${machineOf(run!)}; ${run!.at.slice(0, 10)}; commit ${run!.commit.slice(0, 8)}.${doubt}`,
   ].join('\n');
 }
 

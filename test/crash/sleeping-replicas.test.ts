@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { limits } from '#engine/base/limits.ts';
 import { isTopicMade, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
 import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
@@ -42,6 +44,8 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
     }
   };
   const untilAsleep = async (): Promise<void> => {
+    // Gauges are written once a pulse, so at first they may not count the logs that were just opened.
+    await sleep(2 * limits.pulseIntervalMs);
     const isInSync = async () => (await viewTopic(nodes, topic)).filter(({ isr }) => isr.length === 3).length;
     await until(async () => (await isInSync()) === partitions, 'all replicas are in sync');
     for (const port of ports) await eventually(() => isAllClosed(port), 'no partition is open');

@@ -1,10 +1,9 @@
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { wakeThread } from '../io/net/native-sockets.ts';
-import { Arena } from '../ring/arena.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { type ControlCodec, type LinkDescription, Mesh } from '../threads/mesh.ts';
 import type { ControlMessage, ForwardReply } from '../threads/messages.ts';
-import type { ThreadMemory } from '../threads/thread-memory.ts';
+import { arenaOf, type ThreadMemory } from '../threads/thread-memory.ts';
 import { Turn } from '../threads/turn.ts';
 
 export interface CoordinatorThreadOptions {
@@ -29,14 +28,8 @@ export class CoordinatorThread {
     this.options = options;
     const { memory, codec, defer, fatal } = options;
     const { self, doorbells } = memory.mesh;
-    const arena = new Arena({
-      ...memory.arenaLimits,
-      holders: memory.threads,
-      self,
-      buffer: memory.arena.buffer,
-    });
     const onControl = (thread: number, message: unknown): void => this.receive(thread, message as ControlMessage);
-    this.mesh = new Mesh(memory.mesh, { arena, codec, onControl, wake: wakeThread });
+    this.mesh = new Mesh(memory.mesh, { arena: arenaOf(memory), codec, onControl, wake: wakeThread });
     const sleeper = new Sleeper(doorbells, self, () => this.turn.request());
     this.turn = new Turn(this.mesh, sleeper, defer, () => false, fatal);
     this.turn.request();

@@ -34,7 +34,7 @@ export interface ArenaOptions extends ArenaLimits {
   /** Fills freed chunks with 0xDB, so that a read of freed bytes is noticed. */
   readonly poison?: boolean;
   /** Called when a class cannot get a chunk. */
-  readonly ranOut?: () => void;
+  readonly ranOut?: (() => void) | undefined;
 }
 
 export interface ArenaStats {

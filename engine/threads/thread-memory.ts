@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../base/brands.ts';
 import type { ArenaLimits, RingLimits } from '../base/limits.ts';
-import { type ArenaDescription, allocateArena } from '../ring/arena.ts';
+import { Arena, type ArenaDescription, allocateArena } from '../ring/arena.ts';
 import { createDoorbells } from '../ring/doorbell.ts';
 import { createRing } from '../ring/ring.ts';
 import type { MeshDescription } from './mesh.ts';
@@ -12,6 +12,12 @@ export interface ThreadMemory {
   readonly arena: ArenaDescription;
   readonly arenaLimits: ArenaLimits;
   readonly threads: number;
+}
+
+/** Opens the arena that this thread allocates from. */
+export function arenaOf(memory: ThreadMemory, ranOut?: () => void): Arena {
+  const { arenaLimits, threads, mesh, arena } = memory;
+  return new Arena({ ...arenaLimits, holders: threads, self: mesh.self, buffer: arena.buffer, ranOut });
 }
 
 /**

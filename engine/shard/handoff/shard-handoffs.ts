@@ -2,6 +2,7 @@ import type { PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { scalingLimits } from '../../base/shard-limits.ts';
 import { TrafficSample } from '../../broker/traffic-sample.ts';
+import { parseDirectoryName } from '../../log/file-names.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -55,8 +56,8 @@ export class ShardHandoffs {
   private busySlots(): ReadonlySet<Slot> {
     const { names, choice, metadata } = this.options.replicas;
     const ofDirectories = [...names.locked(), ...choice.preferredNames()].map((name) => {
-      const dash = name.lastIndexOf('-');
-      return metadata.placement.slotOf(topicNameHashOfString(name.slice(0, dash)), Number(name.slice(dash + 1)));
+      const { topic, partition } = parseDirectoryName(name);
+      return metadata.placement.slotOf(topicNameHashOfString(topic), partition);
     });
     return new Set([...ofDirectories, ...this.questions.busySlots()]);
   }

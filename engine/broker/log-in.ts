@@ -27,7 +27,7 @@ export interface AuthenticatedSession {
   readonly endsAtMs: number;
   /**
    * From when the client may authenticate again on this connection (KIP-368); Infinity: never. A second must lie between
-   * two renewals, but not between the log-in and the first one: the token may be about to expire.
+   * two renewals, but not between the authentication and the first one: the token may be about to expire.
    */
   readonly renewableAtMs: number;
 }

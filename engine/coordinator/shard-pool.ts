@@ -31,8 +31,8 @@ export interface ShardPoolOptions {
 }
 
 /**
- * Starts a thread for each shard that is certainly needed, without its task. They boot while the node does its first steps, which saves a third
- * of the start. Undefined for a node that is only a controller.
+ * Starts a thread for each shard that is certainly needed, without its task. They boot while the node does its first
+ * steps, which saves a third of the start. Undefined for a node that is only a controller.
  */
 export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' | 'shardHeapMb'>): Piscina | undefined {
   const { config, shardEntry, shardHeapMb } = options;

@@ -2,14 +2,14 @@ import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 
 /** How often a look-up is repeated because segments were replaced meanwhile. */
-const mostTries = 4;
+const maxTries = 4;
 
 /** Repeats a question if segments were replaced or deleted while it was answered. */
 export function whileGone<T>(
   state: LogState,
   ask: (answer: LogDone<T>) => void,
   done: LogDone<T>,
-  tries = mostTries,
+  tries = maxTries,
 ): void {
   ask((error, value) => {
     const isGone = error instanceof LogError && error.reason === 'gone' && !state.isClosed;

@@ -126,8 +126,9 @@ export class Publisher {
   }
 
   /**
-   * A shard died and was replaced, or is the next one to be added. The new one has the shared columns as they are now, and gets everything again. What
-   * the old one had not acknowledged counts as acknowledged when the new one has applied it.
+   * A shard died and was replaced, or is the next one to be added. The new one has the shared columns as they are now,
+   * and gets everything again. What the old one had not acknowledged counts as acknowledged when the new one has
+   * applied it.
    */
   shardRestarted(shard: ThreadIndex): void {
     assert(shard <= this.#acknowledged.length, 'publisher: shards are added in order');

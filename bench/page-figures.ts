@@ -1,4 +1,4 @@
-/** `npm run bench -- figures`: measures what docs/performance.md and the README show, with warm brokers. */
+/** `npm run bench -- figures`: measures what docs/reference/performance.md and the README show, with warm brokers. */
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -13,9 +13,9 @@ import { runSteps } from './suite.ts';
 
 const goOnHours = 12;
 
-const usage = `usage: npm run bench -- figures [NAME …] [options]   the figures of docs/performance.md: about an hour
+const usage = `usage: npm run bench -- figures [NAME …] [options]   the figures of docs/reference/performance.md: about an hour
   NAME                only the results with exactly these names; --list shows them, and how long each takes
-  --rest              the other comparisons of docs/all-figures.md instead, but for claims, TLS and OpenMessaging
+  --rest              the other comparisons of docs/reference/benchmarks.md instead, but for claims, TLS and OpenMessaging
   --go-on             leaves out what was measured in the last ${goOnHours} hours: for a run that was interrupted
   --disk DIR          a directory on a disk (${tmpdir()})
   --rounds N --seconds S --warm S --ballast-gb N --results FILE --no-peer   as of the suite

@@ -32,7 +32,7 @@ const usage = `usage: npm run bench:claims -- [options]      each claim in memor
   --no-ours --no-peer leave one out
   --out PAGE          an HTML page with charts (.cache/bench/claims.html)
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
-The table goes to standard output, and \`node tools/figures/main.ts\` takes it over into docs/all-figures.md.
+The table goes to standard output, and \`node tools/figures/main.ts\` takes it over into docs/reference/benchmarks.md.
 `;
 
 /** The claims on one file system. */

@@ -8,7 +8,7 @@ import type { Request } from './request.ts';
 
 /**
  * One API as a listener serves it. The listeners of brokers and of controllers each have a table of these. ApiVersions,
- * the dispatcher and docs/apis.md are made from the tables.
+ * the dispatcher and docs/reference/apis.md are made from the tables.
  */
 export interface Api<Services> {
   readonly key: number;

@@ -1,4 +1,4 @@
-/** The headers of delayed records (docs/delayed-records.md). All values are text; times are milliseconds. */
+/** The headers of delayed records (docs/features/delayed-records.md). All values are text; times are milliseconds. */
 export const delayHeader = {
   /** From producers: a time since 1970. */
   deliverAt: 'millrace.deliver-at',

@@ -44,7 +44,7 @@ const common = [
   registry,
 ];
 const manual = /```yaml\n([^`]*)```/.exec(
-  readFileSync(new URL('../../docs/declaring.md', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../docs/operations/declarative-configuration.md', import.meta.url), 'utf8'),
 )![1];
 process.env.SHOP_PASSWORD = 'first "secret"';
 

@@ -1,4 +1,4 @@
-/** docs/queues.md, followed from top to bottom: its commands, and its workers in TypeScript and Java. */
+/** docs/features/queues.md, followed from top to bottom: its commands, and its workers in TypeScript and Java. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const page = readFileSync(join(root, 'docs/queues.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/features/queues.md'), 'utf8');
 
 function blocks(language: string): string[] {
   return Array.from(page.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs')), ([, block]) => block!);

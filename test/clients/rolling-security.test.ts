@@ -1,5 +1,5 @@
 /**
- * Runs the steps of docs/security.md that protect an open cluster without a stop, exactly as on the page, under load.
+ * Runs the steps of docs/operations/security.md that protect an open cluster without a stop, exactly as on the page, under load.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
 import { patienceMs, until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const page = readFileSync(join(root, 'docs/security.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/operations/security.md'), 'utf8');
 const certificates = new TrialCertificates();
 const clusterId = 'bWlsbHJhY2Utcm9sbGluZw';
 const hosts = [1, 2, 3] as const;

@@ -303,7 +303,7 @@ export class StreamsCourse {
       { rackId: `r${random.below(2)}` },
     ];
     const beat = { ...thread.heartbeat(), ...extra[random.below(24)] };
-    // Only Apache Kafka refuses a static member that joins again under its own id (docs/compatibility.md).
+    // Only Apache Kafka refuses a static member that joins again under its own id (docs/reference/compatibility.md).
     if (beat.memberEpoch === 0 && thread.identity.instanceId !== null) return this.leave(thread);
     const answer = await this.twins.beat(beat);
     if (answer.errorCode === errorCode.FENCED_MEMBER_EPOCH) thread.loseAll();

@@ -1,4 +1,4 @@
-/** The commands of docs/operations.md, run as they stand there, with hosts that are directories on this machine. */
+/** The commands of docs/operations/cluster-setup.md, run as they stand there, with hosts that are directories on this machine. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const page = readFileSync(join(root, 'docs/operations.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/operations/cluster-setup.md'), 'utf8');
 /** No other test's nodes have these ids, or a stop by id would stop them too. */
 const firstNodeId = 73_101;
 

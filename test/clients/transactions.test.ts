@@ -88,7 +88,7 @@ test('the coordinator answers and records what that of Apache Kafka does', async
     }),
   );
   assert.deepEqual(actual, expected);
-  // The differences that docs/compatibility.md names.
+  // The differences that docs/reference/compatibility.md names.
   const differences = [ours, theirs].map(async ({ bootstrap }) => {
     await using client = await connect({ bootstrap });
     return { toldToFenced: await commitOfFenced(client), inLastEpoch: await lastEpochDifferences(client) };

@@ -114,7 +114,7 @@ function answerOnceLoaded(request: Request, port: number): Promise<string> {
   }, 'an answer of the new coordinator');
 }
 
-/** To the heartbeat, the addition and SyncGroup. docs/compatibility.md says why the last two differ. */
+/** To the heartbeat, the addition and SyncGroup. docs/reference/compatibility.md says why the last two differ. */
 const expected = {
   millrace: ['COORDINATOR_NOT_AVAILABLE', 'CONCURRENT_TRANSACTIONS', 'COORDINATOR_NOT_AVAILABLE'],
   apache: ['COORDINATOR_NOT_AVAILABLE', 'NONE', 'NONE'],

@@ -10,7 +10,7 @@ import { checkStoredDelays } from '../support/nodes/stored-delays.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const stored = join(import.meta.dirname, 'stored-data');
-const page = readFileSync(join(import.meta.dirname, '../../docs/compatibility.md'), 'utf8');
+const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compatibility.md'), 'utf8');
 /** The commits in the table of format versions, and a release that changed no format. */
 const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
 const commits = [...versions, 'f2bcebd'];

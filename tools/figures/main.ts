@@ -18,14 +18,14 @@ interface Part {
 }
 
 const parts: readonly Part[] = [
-  { page: 'docs/performance.md', marker: 'weak spots', render: renderWeakSpots },
-  { page: 'docs/performance.md', marker: 'figures', render: renderOverview },
-  { page: 'docs/performance.md', marker: 'shards', render: renderShards },
-  { page: 'docs/performance.md', marker: 'projection', render: renderProjection },
-  { page: 'docs/performance.md', marker: 'soaks', render: () => renderSoaks('linked') },
-  { page: 'docs/performance.md', marker: 'provenance', render: renderProvenance },
-  { page: 'docs/all-figures.md', marker: 'figures', render: renderFigures },
-  { page: 'docs/all-figures.md', marker: 'soaks', render: () => renderSoaks('shown') },
+  { page: 'docs/reference/performance.md', marker: 'weak spots', render: renderWeakSpots },
+  { page: 'docs/reference/performance.md', marker: 'figures', render: renderOverview },
+  { page: 'docs/reference/performance.md', marker: 'shards', render: renderShards },
+  { page: 'docs/reference/performance.md', marker: 'projection', render: renderProjection },
+  { page: 'docs/reference/performance.md', marker: 'soaks', render: () => renderSoaks('linked') },
+  { page: 'docs/reference/performance.md', marker: 'provenance', render: renderProvenance },
+  { page: 'docs/reference/benchmarks.md', marker: 'figures', render: renderFigures },
+  { page: 'docs/reference/benchmarks.md', marker: 'soaks', render: () => renderSoaks('shown') },
   { page: 'README.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'english') },
   { page: 'README.zh-CN.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'chinese') },
 ];

@@ -1,4 +1,4 @@
-/** The two charts of docs/performance.md: fair ratios to Apache Kafka as bars, with their aims. */
+/** The two charts of docs/reference/performance.md: fair ratios to Apache Kafka as bars, with their aims. */
 import { lowerIsBetter } from '../../bench/figures.ts';
 import { markup } from '../../bench/page/markup.ts';
 import { colours, picture } from '../../bench/page/picture.ts';

@@ -1,4 +1,4 @@
-/** The figures of docs/performance.md, each with its aim. */
+/** The figures of docs/reference/performance.md, each with its aim. */
 import { lowerIsBetter } from '../../bench/figures.ts';
 import { firstContact, isCold, type Run } from './runs.ts';
 

@@ -1,4 +1,4 @@
-/** The generated parts of docs/performance.md. */
+/** The generated parts of docs/reference/performance.md. */
 import { show, unitOf } from '../../bench/figures.ts';
 import { type Comparison, comparisonOf, leadOver, type OverviewRow, overviewRows } from './overview-rows.ts';
 import { machineOf, newestRuns, type Run } from './runs.ts';

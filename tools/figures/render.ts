@@ -138,7 +138,7 @@ const head = [
 
 export const noResults = 'No results yet: run `npm run bench`, then `node tools/figures/main.ts`.';
 
-/** The table of docs/all-figures.md, from the lines of results/. */
+/** The table of docs/reference/benchmarks.md, from the lines of results/. */
 export function renderFigures(runs: readonly Run[]): string {
   const newest = newestRuns(runs);
   const shown = rows.filter(({ workload, figure }) => newest.get(workload)?.summary.ours?.[figure] !== undefined);

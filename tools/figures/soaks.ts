@@ -20,7 +20,7 @@ export function renderSoaks(chart: 'linked' | 'shown', directory = join(reposito
     const course: Course & Pick<Run, 'at' | 'commit'> = JSON.parse(readFileSync(path, 'utf8'));
     const length = showSeconds((course.samples.at(-1)?.atMs ?? 0) / 1000);
     const said = `- ${what} for ${length} (\`${command}\`): ${verdictOf(course)}`;
-    const link = `[chart](../results/${file}.svg)`;
+    const link = `[chart](../../results/${file}.svg)`;
     if (chart === 'linked') return `${said} (${link}).`;
     return `${said}. ${course.at.slice(0, 10)}, commit ${course.commit}.\n\n  !${link}\n`;
   });

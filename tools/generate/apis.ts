@@ -1,4 +1,4 @@
-/** docs/apis.md from the tables of APIs. Run it to write the page; with --check it only tells whether that is needed. */
+/** docs/reference/apis.md from the tables of APIs. Run it to write the page; with --check it only tells whether that is needed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Api, lackOfCheck } from '../../engine/broker/api.ts';
@@ -9,7 +9,7 @@ import { apiRow } from '../../engine/protocol/api-table.ts';
 import { unchecked } from '../../engine/security/checks/authorisation.ts';
 import { repositoryRoot } from '../source-files.ts';
 
-export const apisPage = join(repositoryRoot, 'docs/apis.md');
+export const apisPage = join(repositoryRoot, 'docs/reference/apis.md');
 
 const introduction = [
   '<!-- Written by tools/generate/apis.ts from the tables of APIs. Do not edit. -->',
@@ -89,7 +89,7 @@ if (import.meta.main) {
     process.exitCode = 1;
   } else if (!process.argv.includes('--check')) writeFileSync(apisPage, renderApisPage());
   else if (readFileSync(apisPage, 'utf8') !== renderApisPage()) {
-    console.error('docs/apis.md is not what the tables say: run `node tools/generate/apis.ts`');
+    console.error('docs/reference/apis.md is not what the tables say: run `node tools/generate/apis.ts`');
     process.exitCode = 1;
   }
 }

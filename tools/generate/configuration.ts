@@ -1,4 +1,4 @@
-/** docs/configuration.md from the tables of keys. Run it to write the page; with --check it only tells whether that is needed. */
+/** docs/reference/configuration.md from the tables of keys. Run it to write the page; with --check it only tells whether that is needed. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTable } from '../../engine/metadata/config/definition-table.ts';
@@ -17,7 +17,7 @@ import { groupSynonym, topicSynonyms } from '../../engine/metadata/config/synony
 import { type ConfigKey, valueToString } from '../../engine/metadata/config/types.ts';
 import { repositoryRoot } from '../source-files.ts';
 
-export const configurationPage = join(repositoryRoot, 'docs/configuration.md');
+export const configurationPage = join(repositoryRoot, 'docs/reference/configuration.md');
 
 export function renderConfiguration(): string {
   const broker = brokerTables.flatMap((part) => [
@@ -125,7 +125,7 @@ if (import.meta.main) {
     mkdirSync(dirname(configurationPage), { recursive: true });
     writeFileSync(configurationPage, page);
   } else if (readFileSync(configurationPage, 'utf8') !== page) {
-    console.error('docs/configuration.md is not what the tables say: run `node tools/generate/configuration.ts`');
+    console.error('docs/reference/configuration.md is not what the tables say: run `node tools/generate/configuration.ts`');
     process.exitCode = 1;
   }
 }

@@ -1,10 +1,10 @@
-/** docs/metrics.md from the table of metrics. Run it to write the page; with --check it only tells whether that is needed. */
+/** docs/reference/metrics.md from the table of metrics. Run it to write the page; with --check it only tells whether that is needed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type MetricDefinition, metricDefinitions } from '../../engine/metrics/catalogue.ts';
 import { repositoryRoot } from '../source-files.ts';
 
-export const metricsPage = join(repositoryRoot, 'docs/metrics.md');
+export const metricsPage = join(repositoryRoot, 'docs/reference/metrics.md');
 
 const introduction = [
   '<!-- Written by tools/generate/metrics.ts from engine/metrics/catalogue.ts. Do not edit. -->',
@@ -15,7 +15,7 @@ const introduction = [
   '',
   '- Metrics whose names begin with `kafka_` are those of Apache Kafka, under the names that the Prometheus JMX exporter',
   '  gives them. What Apache Kafka measures in machinery that is not here has no metric.',
-  "  The names for [lag](monitoring.md#consumer-lag) follow kafka_exporter's.",
+  "  The names for [lag](../operations/monitoring.md#consumer-lag) follow kafka_exporter's.",
   '- Quantiles are of the last five minutes. A time is measured from the read that completed a request to the step in',
   '  which its answer is handed to the socket; both are looked up once for all requests that they concern.',
   "- A metric without samples is left out. A deleted topic's counters go with it; all others go on over the death of a shard.",
@@ -57,7 +57,7 @@ if (import.meta.main) {
   const page = renderMetricsPage();
   if (!process.argv.includes('--check')) writeFileSync(metricsPage, page);
   else if (readFileSync(metricsPage, 'utf8') !== page) {
-    console.error('docs/metrics.md is not what the table says: run `node tools/generate/metrics.ts`');
+    console.error('docs/reference/metrics.md is not what the table says: run `node tools/generate/metrics.ts`');
     process.exitCode = 1;
   }
 }

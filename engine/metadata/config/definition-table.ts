@@ -5,7 +5,7 @@
  *
  * A default of `null` is Kafka's null, `required` means that the key must be set. For the third column see
  * ./validators.ts. The update mode is that of broker keys; keys of topics, groups and client metrics always change at
- * once. `no effect` after it: nothing here reads the key. docs/configuration.md and the warnings at start follow that.
+ * once. `no effect` after it: nothing here reads the key. docs/reference/configuration.md and the warnings at start follow that.
  */
 import { assert } from '../../base/assert.ts';
 import { type ConfigKey, type ConfigType, type Importance, parseType, type UpdateMode } from './types.ts';

@@ -11,7 +11,7 @@ export interface Permission {
   readonly isInHandler?: true;
 }
 
-/** What a client needs to send requests of one API, and the check of it. docs/apis.md is made from `needs`. */
+/** What a client needs to send requests of one API, and the check of it. docs/reference/apis.md is made from `needs`. */
 export interface Authorisation {
   readonly needs: readonly Permission[];
   readonly check: AnyCheck;

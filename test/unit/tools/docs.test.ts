@@ -93,13 +93,13 @@ test('the first page has the same commands, links and figures in each language',
   assert.ok(readSource('README.zh-CN.md').includes('](README.md)'));
 });
 
-test('each command has its module, its script and its place in docs/commands.md', () => {
+test('each command has its module, its script and its place in docs/reference/commands.md', () => {
   const commands = Array.from(readSource('cli/commands.ts').matchAll(/^ {2}'(kafka-[\w-]+)':/gm), ([, name]) => name!);
   const ofFolder = (folder: string, ending: string): string[] =>
     readdirSync(join(repositoryRoot, folder))
       .filter((name) => name.startsWith('kafka-') && name.endsWith(ending))
       .map((name) => name.slice(0, -ending.length));
-  const manual = readSource('docs/commands.md');
+  const manual = readSource('docs/reference/commands.md');
   // This command is `kafka-server-start.sh -daemon`.
   const scripts = ofFolder('bin', '.sh').map((name) => name.replace('-start', '-daemon'));
   const missing = [
@@ -111,7 +111,7 @@ test('each command has its module, its script and its place in docs/commands.md'
       .map((name) => `cli/commands.ts does not name ${name}`),
     ...commands
       .filter((name) => !manual.includes(`\`${name.replace('-daemon', '-start')}\``))
-      .map((name) => `docs/commands.md lacks ${name}`),
+      .map((name) => `docs/reference/commands.md lacks ${name}`),
   ];
   const notExecutable = readdirSync(join(repositoryRoot, 'bin'))
     .filter((name) => name.startsWith('kafka-') && !(statSync(join(repositoryRoot, 'bin', name)).mode & 0o100))

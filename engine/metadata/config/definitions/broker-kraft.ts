@@ -6,7 +6,7 @@ broker.heartbeat.interval.ms | INT | 2000 | | medium | read-only | How often a b
 broker.id | INT | -1 | | high | read-only | Older name of node.id. When both are given they must agree.
 broker.rack | STRING | null | | medium | read-only | The rack, zone or data centre that this broker is in. Replicas of a new topic are spread over racks, and a consumer with the same rack may be sent to a replica there.
 broker.session.timeout.ms | INT | 9000 | | medium | read-only | After how long without a heartbeat the controller fences a broker.
-config.providers | LIST | | list | low | cluster-wide | Names of providers that fill in \${provider:path:key} in this file when the node starts: from the environment, a properties file or a directory (docs/security.md).
+config.providers | LIST | | list | low | cluster-wide | Names of providers that fill in \${provider:path:key} in this file when the node starts: from the environment, a properties file or a directory (docs/operations/security.md).
 controller.listener.names | LIST | required | non-empty list | high | read-only | Names of the listeners that the controller answers on. A node with only the broker role uses the first to find out how to reach the controllers.
 controller.quorum.append.linger.ms | INT | 25 | [0,...] | medium | read-only, no effect | How long the metadata leader gathers records before it writes and flushes them, unless nothing is in flight.
 controller.quorum.auto.join.enable | BOOLEAN | false | | low | read-only | Whether a controller that is an observer adds itself to the voters of a dynamic quorum.

@@ -68,7 +68,7 @@ test('the help text of every command has an example', () => {
 
 test('the commands in the docs exist', () => {
   let count = 0;
-  for (const file of ['README.md', ...globSync('docs/*.md', { cwd: root })]) {
+  for (const file of ['README.md', ...globSync('docs/**/*.md', { cwd: root })]) {
     for (const line of readFileSync(join(root, file), 'utf8').split('\n')) {
       if (!line.startsWith('    ')) continue;
       for (const words of callsIn(line)) {

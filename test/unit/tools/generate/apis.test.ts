@@ -9,7 +9,7 @@ import { nothing } from '#engine/security/checks/authorisation.ts';
 import { onCluster } from '#engine/security/checks/cluster.ts';
 import { apisPage, apisWithoutCheck, renderApisPage } from '../../../../tools/generate/apis.ts';
 
-test('docs/apis.md is what the tables of APIs say', () => {
+test('docs/reference/apis.md is what the tables of APIs say', () => {
   assert.equal(readFileSync(apisPage, 'utf8'), renderApisPage());
 });
 

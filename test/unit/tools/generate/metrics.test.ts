@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { metricDefinitions } from '#engine/metrics/catalogue.ts';
 import { metricsPage, renderMetricsPage } from '../../../../tools/generate/metrics.ts';
 
-test('docs/metrics.md is what the table of metrics says', () => {
+test('docs/reference/metrics.md is what the table of metrics says', () => {
   assert.equal(readFileSync(metricsPage, 'utf8'), renderMetricsPage());
 });
 

@@ -1,4 +1,4 @@
-/** Compares every check, in every version, with the permissions that its row names, which docs/apis.md has. */
+/** Compares every check, in every version, with the permissions that its row names, which docs/reference/apis.md has. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '../../../../../engine/base/brands.ts';

@@ -1,4 +1,4 @@
-/** docs/first-month.md as it is typed, under load. Between its steps, the same cluster meets the rest of `balance` and `node`. */
+/** docs/getting-started/tutorial.md as it is typed, under load. Between its steps, the same cluster meets the rest of `balance` and `node`. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { informed } from '../support/clients/quorum-calls.ts';
 import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { isRunning, pidOf } from '../support/nodes/daemon.ts';
 import { until } from '../support/nodes/until.ts';
-import { type PageHost, TypedPage } from './first-month-page.ts';
+import { type PageHost, TypedPage } from './tutorial-page.ts';
 
 const page = await TypedPage.open();
 const [first, second, third, fourth] = page.hosts;

@@ -1,4 +1,4 @@
-/** docs/first-month.md, typed on hosts that are directories and ports of this machine. */
+/** docs/getting-started/tutorial.md, typed on hosts that are directories and ports of this machine. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const page = readFileSync(join(root, 'docs/first-month.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/getting-started/tutorial.md'), 'utf8');
 /** No other test's nodes have these ids, or a stop by id would stop them too. */
 const firstNodeId = 74_101;
 /** The hosts share one machine, which may be busy with other tests. */

@@ -125,7 +125,9 @@ if (import.meta.main) {
     mkdirSync(dirname(configurationPage), { recursive: true });
     writeFileSync(configurationPage, page);
   } else if (readFileSync(configurationPage, 'utf8') !== page) {
-    console.error('docs/reference/configuration.md is not what the tables say: run `node tools/generate/configuration.ts`');
+    console.error(
+      'docs/reference/configuration.md is not what the tables say: run `node tools/generate/configuration.ts`',
+    );
     process.exitCode = 1;
   }
 }

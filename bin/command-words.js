@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 
-/** First words of `millrace` that are commands (cli/millrace.ts). `start` begins the command line of a node. */
+/** First words of `millrace` that are commands (cli/millrace/main.ts). `start` begins the command line of a node. */
 export const commandWords = new Set([
   'apply',
   'backup',
@@ -37,7 +37,7 @@ export const commandWords = new Set([
 ]);
 
 /**
- * Whether a command line that begins with this word is for cli/millrace.ts: also `--server=HOST:PORT`.
+ * Whether a command line that begins with this word is for cli/millrace/main.ts: also `--server=HOST:PORT`.
  *
  * @param {string} first
  */
@@ -46,7 +46,7 @@ export function isCommand(first) {
 }
 
 /**
- * The words for cli/millrace.ts; null if they are the command line of a node (engine/coordinator/command-line.ts).
+ * The words for cli/millrace/main.ts; null if they are the command line of a node (engine/coordinator/command-line.ts).
  *
  * @param {readonly string[]} words what follows `millrace`
  */
@@ -54,7 +54,7 @@ export function commandOf(words) {
   const [first = ''] = words;
   if (isCommand(first)) return words;
   if (words.includes('--help') || words.includes('-h')) return ['start', '--help'];
-  // A word that can be no file is a mistyped command, and cli/millrace.ts says so.
+  // A word that can be no file is a mistyped command, and cli/millrace/main.ts says so.
   return first === '' || first === 'start' || first.startsWith('-') || isFile(first) ? null : words;
 }
 

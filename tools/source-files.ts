@@ -19,10 +19,10 @@ export function readSource(path: string): string {
   return readFileSync(join(repositoryRoot, path), 'utf8');
 }
 
-/** The folder of the import table that a file belongs to: a part of `engine` or `gateway`, or the first path element. */
+/** The layer of a file: a subfolder of `engine`, `gateway` or `cli`, or else the first element of its path. */
 export function layerOf(path: string): string {
   const [first = path, second, ...rest] = path.split('/');
-  const hasParts = (first === 'engine' || first === 'gateway') && rest.length > 0;
+  const hasParts = ['engine', 'gateway', 'cli'].includes(first) && rest.length > 0;
   return hasParts ? `${first}/${second}` : first;
 }
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { inParallel } from '../../cli/backup/in-parallel.ts';
+import { inParallel } from '../../cli/millrace/backup/in-parallel.ts';
 import { connect } from '../../client/client.ts';
 import { listAll } from '../../engine/base/object-store.ts';
 import { fileBody } from '../../engine/buckets/file-body.ts';

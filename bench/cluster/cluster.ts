@@ -1,8 +1,8 @@
 /** Three nodes that are brokers and controllers, of ours or of the peer, with the same properties. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterShape } from '../../cli/cluster/layout.ts';
-import { type PreparedNode, prepareCluster } from '../../cli/cluster/prepare.ts';
+import type { ClusterShape } from '../../cli/millrace/cluster/layout.ts';
+import { type PreparedNode, prepareCluster } from '../../cli/millrace/cluster/prepare.ts';
 import { freeRange } from '../../test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';
 import { classpath, flags, quietLog } from '../peer/apache.ts';

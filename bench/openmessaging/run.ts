@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { bootstrapServers } from '../../cli/cluster/layout.ts';
+import { bootstrapServers } from '../../cli/millrace/cluster/layout.ts';
 import { endWithUs } from '../children.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import type { Options } from '../options.ts';

@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { layoutProperties } from '../../cli/cluster/layout.ts';
-import { type PreparedNode, prepareCluster } from '../../cli/cluster/prepare.ts';
 import { readBrokerConfig } from '../../cli/kit/properties-file.ts';
-import { parseStorageArguments } from '../../cli/storage/arguments.ts';
-import { format } from '../../cli/storage/format.ts';
-import { planFormat } from '../../cli/storage/format-plan.ts';
+import { parseStorageArguments } from '../../cli/kit/storage/arguments.ts';
+import { format } from '../../cli/kit/storage/format.ts';
+import { planFormat } from '../../cli/kit/storage/format-plan.ts';
+import { layoutProperties } from '../../cli/millrace/cluster/layout.ts';
+import { type PreparedNode, prepareCluster } from '../../cli/millrace/cluster/prepare.ts';
 import type { AlterPartitionReassignmentsResponse } from '../../engine/protocol/generated/alter-partition-reassignments-response.js';
 import type { ListPartitionReassignmentsResponse } from '../../engine/protocol/generated/list-partition-reassignments-response.js';
 import { freeRange } from '../../test/support/nodes/free-port.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
 import { after, test } from 'node:test';
 import kafkajs from 'kafkajs';
-import { run } from '../../cli/millrace.ts';
+import { run } from '../../cli/millrace/main.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { connect } from '../../client/client.ts';
 import { replayDeadLetters } from '../../client/dead-letter-replay.ts';

@@ -9,7 +9,7 @@ import { after, test } from 'node:test';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { patiently } from '../../cli/restore/leader.ts';
+import { patiently } from '../../cli/millrace/restore/leader.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { connect } from '../../client/client.ts';
 import { resourceType } from '../../client/describe-configs.ts';

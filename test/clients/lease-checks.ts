@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { ClusterClaims } from '../../cli/lease/claims.ts';
-import { clusterLease } from '../../cli/lease/cluster-lease.ts';
-import { thisProcess } from '../../cli/lease/holder.ts';
-import type { Lease } from '../../cli/lease/lease.ts';
+import { ClusterClaims } from '../../cli/millrace/lease/claims.ts';
+import { clusterLease } from '../../cli/millrace/lease/cluster-lease.ts';
+import { thisProcess } from '../../cli/millrace/lease/holder.ts';
+import type { Lease } from '../../cli/millrace/lease/lease.ts';
 import { connect } from '../../client/client.ts';
 import { until } from '../support/nodes/until.ts';
 

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { commandWords } from '../../bin/command-words.js';
-import { run } from '../../cli/millrace.ts';
+import { run } from '../../cli/millrace/main.ts';
 import { connect } from '../../client/client.ts';
 import type { ToolResult } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';

@@ -1,7 +1,7 @@
 /** Voters in the log (KIP-853) of quorums of our nodes and Apache Kafka's: either adds the other, and is voted out. */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
-import { run as metadataQuorum } from '../../cli/kafka-metadata-quorum.ts';
+import { run as metadataQuorum } from '../../cli/kafka/kafka-metadata-quorum.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';

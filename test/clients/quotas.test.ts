@@ -6,7 +6,7 @@ import type { CreateTopicsResponse } from '#engine/protocol/generated/create-top
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { run as configs } from '../../cli/kafka-configs.ts';
+import { run as configs } from '../../cli/kafka/kafka-configs.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { describeSegment } from '../../cli/remote/describe-segment.ts';
+import { describeSegment } from '../../cli/millrace/remote/describe-segment.ts';
 import { connect } from '../../client/client.ts';
 import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
 import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';

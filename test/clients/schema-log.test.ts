@@ -1,7 +1,7 @@
 /** The topic of the schemas when answers are lost, readers fail, and the topic is made anew. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/gateway-status.ts';
+import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/commands/gateway-status.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { KafkaError, NoAnswer } from '../../client/errors.ts';
 import type { RecordReader } from '../../client/reader.ts';

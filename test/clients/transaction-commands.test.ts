@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { run } from '../../cli/kafka-transactions.ts';
+import { run } from '../../cli/kafka/kafka-transactions.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';

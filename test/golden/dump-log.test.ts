@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { run } from '../../cli/kafka-dump-log.ts';
+import { run } from '../../cli/kafka/kafka-dump-log.ts';
 import { encodeTransactionLogValue } from '../../engine/protocol/generated/transaction-log-value.js';
 import { Writer } from '../../engine/protocol/writer.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';

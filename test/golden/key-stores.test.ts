@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it, type TestContext } from 'node:test';
-import { makeCertificate } from '../../cli/certificates/issue.ts';
+import { makeCertificate } from '../../cli/millrace/certificates/issue.ts';
 import type { StoreSettings } from '../../engine/base/tls.ts';
 import { element } from '../../engine/io/tls/der.ts';
 import { nameText } from '../../engine/io/tls/distinguished-name.ts';

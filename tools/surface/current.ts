@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import manifest from '#package.json' with { type: 'json' };
 import { runCommand } from '../../cli/kit/run-command.ts';
 import { Context } from '../../cli/millrace/context.ts';
-import { makeProgram } from '../../cli/millrace.ts';
+import { makeProgram } from '../../cli/millrace/main.ts';
 import { exitStatus } from '../../engine/coordinator/exit.ts';
 import { clientMetricsKeys, groupKeys, nodeKeys, topicKeys } from '../../engine/metadata/config/definitions.ts';
 import { metricDefinitions } from '../../engine/metrics/catalogue.ts';
@@ -55,14 +55,14 @@ function commandLines(command: Command, path: string): string[] {
 
 /** Apache Kafka's commands, with the flags that their help names, and the exit status of the help. */
 async function scriptLines(): Promise<string[]> {
-  const modules = new Set(readdirSync(join(repositoryRoot, 'cli')));
+  const modules = new Set(readdirSync(join(repositoryRoot, 'cli/kafka')));
   const scripts = readdirSync(join(repositoryRoot, 'bin')).filter((name) => /^kafka-.*\.sh$/.test(name));
   const lines = scripts.map((script) => `command ${script}`);
   // The scripts that start and stop nodes act on this machine's processes, so they are not run.
   for (const script of scripts.filter((name) => !name.startsWith('kafka-server-'))) {
     const module = script.replace(/sh$/, 'ts');
     if (!modules.has(module)) continue;
-    const { run } = await import(join(repositoryRoot, 'cli', module));
+    const { run } = await import(join(repositoryRoot, 'cli/kafka', module));
     const { printed, streams } = capture();
     lines.push(`exit ${script} --help ${await runCommand(run, ['--help'], streams)}`);
     for (const [, list] of printed.text.matchAll(/\{([a-z][\w,-]+)\}/g)) {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
-import { type CreateOptions, createBackup } from '../../../cli/backup/create.ts';
-import type { Manifest, PartitionEntry } from '../../../cli/backup/manifest.ts';
-import { BackupPlace, storedSegment } from '../../../cli/backup/place.ts';
-import { Verifier } from '../../../cli/backup/verify.ts';
+import { type CreateOptions, createBackup } from '../../../cli/millrace/backup/create.ts';
+import type { Manifest, PartitionEntry } from '../../../cli/millrace/backup/manifest.ts';
+import { BackupPlace, storedSegment } from '../../../cli/millrace/backup/place.ts';
+import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import type { Client } from '../../../client/client.ts';
 import { type ReadRecord, readRecords } from '../../../client/read-records.ts';
 import { MemoryBucket } from '../../support/worlds/memory-bucket.ts';

@@ -10,7 +10,7 @@ import { commitHoldField, wantsScramKeysField } from '#engine/protocol/backup-fi
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
-import { offsetAt } from '../../../cli/backup/manifest.ts';
+import { offsetAt } from '../../../cli/millrace/backup/manifest.ts';
 import { createRules } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';

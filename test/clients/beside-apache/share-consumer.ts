@@ -1,7 +1,7 @@
 /** Our share consumer does the same on Apache Kafka's broker and on ours. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../../../cli/millrace.ts';
+import { run } from '../../../cli/millrace/main.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';

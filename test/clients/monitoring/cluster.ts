@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { run } from '../../../cli/millrace.ts';
+import { run } from '../../../cli/millrace/main.ts';
 import { connect } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { runOurs } from '../../support/apache/same-command.ts';

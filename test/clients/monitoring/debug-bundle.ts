@@ -6,7 +6,7 @@ import { finished } from 'node:stream/promises';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { run } from '../../../cli/millrace.ts';
+import { run } from '../../../cli/millrace/main.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { restoreGroup } from '../../../cli/restore/groups.ts';
+import { restoreGroup } from '../../../cli/millrace/restore/groups.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { patiently } from '../../../cli/restore/leader.ts';
+import { patiently } from '../../../cli/millrace/restore/leader.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { refuseError } from '../../../client/errors.ts';

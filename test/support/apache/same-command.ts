@@ -52,7 +52,7 @@ export async function compareCommands(
       [...words, ...more].map((word) => word.replaceAll('@', ownWords[side]));
     const show = (result: ToolResult) => transcript(line, result, replace, anyOrder);
     expected.push(show(withoutJava(await tools.run(main, parameters('apache'), { input }))));
-    const { run } = (await import(`../../../cli/${name}.ts`)) as { run: Command };
+    const { run } = (await import(`../../../cli/kafka/${name}.ts`)) as { run: Command };
     actual.push(show(await runOurs(run, parameters('ours'), input)));
   }
   const differing = [...expected.keys()].filter((index) => actual[index] !== expected[index]);

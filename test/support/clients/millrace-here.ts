@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
 import { runCommand } from '../../../cli/kit/run-command.ts';
-import { run } from '../../../cli/millrace.ts';
+import { run } from '../../../cli/millrace/main.ts';
 
 export class MillraceHere {
   private readonly server: string;

@@ -1,7 +1,7 @@
 /** Nodes of one cluster, each a process of its own: ours, Apache Kafka's, or some of both. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatNode } from '../../../cli/cluster/prepare.ts';
+import { formatNode } from '../../../cli/millrace/cluster/prepare.ts';
 import { type ApacheKafka, startApacheKafka } from '../apache/apache-broker.ts';
 import type { KafkaRelease } from '../apache/apache-kafka.ts';
 import { informed } from '../clients/quorum-calls.ts';

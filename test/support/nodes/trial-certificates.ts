@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Credentials, makeAuthority, makeCertificate } from '../../../cli/certificates/issue.ts';
+import { type Credentials, makeAuthority, makeCertificate } from '../../../cli/millrace/certificates/issue.ts';
 import type { TlsMaterial } from '../../../engine/base/tls.ts';
 import { makeTempDir } from './temp-dir.ts';
 

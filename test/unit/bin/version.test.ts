@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { run } from '../../../cli/millrace.ts';
+import { run } from '../../../cli/millrace/main.ts';
 import { millraceVersion } from '../../../engine/coordinator/version.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 

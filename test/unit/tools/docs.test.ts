@@ -106,7 +106,7 @@ test('each command has its module, its script and its place in docs/reference/co
     ...commands
       .filter((name) => !scripts.includes(name))
       .map((name) => `cli/commands.ts has ${name}, but bin/${name}.sh is missing`),
-    ...[...ofFolder('cli', '.ts'), ...scripts]
+    ...[...ofFolder('cli/kafka', '.ts'), ...scripts]
       .filter((name) => !commands.includes(name))
       .map((name) => `cli/commands.ts does not name ${name}`),
     ...commands

@@ -1,7 +1,7 @@
 /** A random history of a cluster, done to a real one and to the model. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { patiently } from '../../../../cli/restore/leader.ts';
+import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import { alterConfigs } from '../../../../client/alter-configs.ts';
 import { resourceType } from '../../../../client/describe-configs.ts';
 import { deleteGroup, setGroupOffsets } from '../../../../client/groups.ts';

@@ -1,7 +1,7 @@
 /** What was committed when, and what a restore may make of it. It knows nothing of segments, markers or manifests. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import type { DifferenceKind, RestoreDifference } from '../../../../cli/restore/differences.ts';
+import type { DifferenceKind, RestoreDifference } from '../../../../cli/millrace/restore/differences.ts';
 
 export interface ModelRecord {
   readonly offset: number;

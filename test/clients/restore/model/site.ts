@@ -1,7 +1,7 @@
 /** A cluster of one node, the commands that the model runs on it, and what it holds. */
 import assert from 'node:assert/strict';
-import type { RestoreDifference } from '../../../../cli/restore/differences.ts';
-import { patiently } from '../../../../cli/restore/leader.ts';
+import type { RestoreDifference } from '../../../../cli/millrace/restore/differences.ts';
+import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import { type Client, connect } from '../../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { groupOffsets } from '../../../../client/groups.ts';

@@ -1,6 +1,6 @@
 /** Producers whose every request is the test's, so that the model knows each offset. */
 import assert from 'node:assert/strict';
-import { patiently } from '../../../../cli/restore/leader.ts';
+import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
 import { refuseError } from '../../../../client/errors.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
-import { layOut, layoutProperties as ofCluster } from '../../../../../cli/cluster/layout.ts';
+import { layOut, layoutProperties as ofCluster } from '../../../../../cli/millrace/cluster/layout.ts';
 import { embeddedProperties as ofTest } from '../../../../../embed/properties.ts';
 import { repositoryRoot } from '../../../../../tools/source-files.ts';
 

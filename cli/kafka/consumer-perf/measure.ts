@@ -1,0 +1,72 @@
+/** What the command lines of `kafka-consumer-perf-test.sh` and `kafka-share-consumer-perf-test.sh` have in common. */
+import { CommandError } from '../../kit/command-error.ts';
+import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../../kit/option-parser.ts';
+import { fileAndValues } from '../../kit/property-values.ts';
+
+export interface Measure {
+  readonly recordCount: number;
+  readonly timeoutMs: number;
+  readonly intervalMs: number;
+  readonly dateFormat: string;
+  readonly isDetailed: boolean;
+  readonly hidesHeader: boolean;
+  readonly showsMetrics: boolean;
+}
+
+export const measureOptions: readonly Option[] = [
+  { name: 'num-records', value: 'count', help: 'How many records to read. Required.' },
+  { name: 'messages', value: 'count' },
+  {
+    name: 'timeout',
+    value: 'ms',
+    isValueOptional: true,
+    help: 'End when no record came for so long; 10000 by default.',
+  },
+  {
+    name: 'reporting-interval',
+    value: 'ms',
+    help: 'How often --show-detailed-stats prints a line; 5000 by default.',
+  },
+  { name: 'hide-header', help: 'Print no names of columns.' },
+  {
+    name: 'date-format',
+    value: 'format',
+    help: 'Of the times, by the letters of SimpleDateFormat: yyyy-MM-dd HH:mm:ss:SSS.',
+  },
+  { name: 'print-metrics', help: 'Print counters of the consumer at the end.' },
+  { name: 'command-config', value: 'file', help: 'Properties file with settings of the consumer.' },
+  { name: 'command-property', value: 'key=value', help: 'A setting of the consumer; wins over --command-config.' },
+  { name: 'socket-buffer-size', value: 'bytes', help: 'Taken, and of no effect.' },
+  { name: 'consumer.config', value: 'file' },
+];
+
+/** With the properties of the consumer. Throws CommandError. */
+export function measureOf(
+  parsed: ParsedOptions,
+  say: (line: string) => void,
+): Measure & { readonly properties: Map<string, string> } {
+  refuseBeside(parsed, 'consumer.config', ['command-config']);
+  if (parsed.has('messages')) say('Warning: --messages is deprecated. Use --num-records instead.');
+  if (parsed.has('consumer.config')) say('Warning: --consumer.config is deprecated. Use --command-config instead.');
+  const intervalMs = parsed.integer('reporting-interval') ?? 5000;
+  if (intervalMs <= 0) throw new CommandError('Reporting interval must be greater than 0.');
+  const properties = fileAndValues(
+    parsed.value('command-config') ?? parsed.value('consumer.config'),
+    parsed.values('command-property'),
+  );
+  return {
+    properties,
+    recordCount: (parsed.integer('num-records') ?? parsed.integer('messages'))!,
+    timeoutMs: parsed.integer('timeout') ?? 10_000,
+    intervalMs,
+    dateFormat: parsed.value('date-format') ?? 'yyyy-MM-dd HH:mm:ss:SSS',
+    isDetailed: parsed.has('show-detailed-stats'),
+    hidesHeader: parsed.has('hide-header'),
+    showsMetrics: parsed.has('print-metrics'),
+  };
+}
+
+export function requireOneOf(parsed: ParsedOptions, one: string, other: string): void {
+  if (parsed.has(one) !== parsed.has(other)) return;
+  throw new OptionError(`Exactly one of the following arguments is required: [${one}], [${other}]`);
+}

@@ -1,0 +1,58 @@
+/** The command line of `kafka-consumer-perf-test.sh`. */
+import type { ReaderSettings } from '../../../client/reader.ts';
+import type { ConnectSettings } from '../../../client/settings.ts';
+import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
+import { readerSettings } from '../../kit/client-settings.ts';
+import { clientSettings } from '../../kit/connect.ts';
+import { requiredBootstrapServer } from '../../kit/connection-options.ts';
+import { topicPattern } from '../../kit/name-pattern.ts';
+import { requireOptions } from '../../kit/option-parser.ts';
+import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
+import { type Measure, measureOf, measureOptions, requireOneOf } from './measure.ts';
+
+export interface ConsumerPerfOptions extends Measure {
+  readonly bootstrap: string;
+  readonly connect: ConnectSettings;
+  readonly reader: ReaderSettings;
+}
+
+const program: OptionProgram = {
+  summary: 'Measure how fast records can be read from topics.',
+  options: [
+    requiredBootstrapServer,
+    { name: 'topic', value: 'name', help: 'The topic to read. This or --include is required.' },
+    { name: 'include', value: 'pattern', help: 'A regular expression: all topics whose whole name it fits are read.' },
+    { name: 'group', value: 'id', help: 'The group to read as; a new one by default.' },
+    { name: 'from-latest', help: 'Begin at the end where the group has no offset yet, not at the first record.' },
+    { name: 'show-detailed-stats', help: 'Print a line for each interval, in place of one at the end.' },
+    { name: 'fetch-size', value: 'bytes', help: 'How much one answer may hold of a partition.' },
+    ...measureOptions,
+  ],
+};
+
+/** Throws CommandError and TextRequested. */
+export function parseConsumerPerfOptions(
+  parameters: readonly string[],
+  say: (line: string) => void,
+): ConsumerPerfOptions {
+  const parsed = parseOptionProgram(program, parameters);
+  requireOneOf(parsed, 'messages', 'num-records');
+  requireOneOf(parsed, 'topic', 'include');
+  requireOptions(parsed, 'bootstrap-server');
+  const { properties, ...measure } = measureOf(parsed, say);
+  const fetchSize = parsed.integer('fetch-size');
+  if (fetchSize !== undefined) properties.set('max.partition.fetch.bytes', String(fetchSize));
+  const topic = parsed.value('topic');
+  return {
+    bootstrap: requireAddresses(parsed.value('bootstrap-server')),
+    connect: { clientId: 'perf-consumer-client', ...clientSettings(properties) },
+    reader: {
+      ...readerSettings(properties),
+      topics: topic === undefined ? topicPattern(parsed.value('include')!) : topic.split(','),
+      group:
+        parsed.value('group') ?? properties.get('group.id') ?? `perf-consumer-${Math.floor(Math.random() * 100_000)}`,
+      from: parsed.has('from-latest') ? 'latest' : 'earliest',
+    },
+    ...measure,
+  };
+}

@@ -1,0 +1,56 @@
+/** The command line of `kafka-share-consumer-perf-test.sh`. */
+import type { ConnectSettings } from '../../../client/settings.ts';
+import type { ShareConsumerSettings } from '../../../client/share/consumer.ts';
+import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
+import { shareSettings } from '../../kit/client-settings.ts';
+import { clientSettings } from '../../kit/connect.ts';
+import { requiredBootstrapServer } from '../../kit/connection-options.ts';
+import { OptionError, requireOptions } from '../../kit/option-parser.ts';
+import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
+import { type Measure, measureOf, measureOptions, requireOneOf } from './measure.ts';
+
+export interface SharePerfOptions extends Measure {
+  readonly bootstrap: string;
+  readonly connect: ConnectSettings;
+  readonly consumer: ShareConsumerSettings;
+  /** One for each consumer. */
+  readonly clientIds: readonly string[];
+  readonly showsConsumers: boolean;
+}
+
+/** No broker lets a share group have more members. */
+const mostConsumers = 1000;
+
+const program: OptionProgram = {
+  summary: 'Measure how fast a share group reads and accepts the records of a topic.',
+  options: [
+    requiredBootstrapServer,
+    { name: 'topic', value: 'name', help: 'The topic to read. Required.' },
+    { name: 'group', value: 'id', help: 'The share group; perf-share-consumer by default.' },
+    { name: 'threads', value: 'count', help: 'How many consumers share the work; 1 by default.' },
+    { name: 'show-consumer-stats', help: 'Print a line for each consumer at the end.' },
+    { name: 'show-detailed-stats', help: 'Print a line for each consumer and interval.' },
+    { name: 'fetch-size', value: 'bytes', help: 'How much one answer may hold; 1048576 by default.' },
+    ...measureOptions,
+  ],
+};
+
+/** Throws CommandError and TextRequested. */
+export function parseSharePerfOptions(parameters: readonly string[], say: (line: string) => void): SharePerfOptions {
+  const parsed = parseOptionProgram(program, parameters);
+  requireOptions(parsed, 'topic', 'bootstrap-server');
+  requireOneOf(parsed, 'messages', 'num-records');
+  const { properties, ...measure } = measureOf(parsed, say);
+  properties.set('fetch.max.bytes', String(parsed.integer('fetch-size') ?? 1024 * 1024));
+  const count = parsed.integer('threads') ?? 1;
+  if (count < 1 || count > mostConsumers) throw new OptionError(`--threads must be from 1 to ${mostConsumers}`);
+  const clientId = properties.get('client.id') ?? 'perf-share-consumer-client';
+  return {
+    ...measure,
+    bootstrap: requireAddresses(parsed.value('bootstrap-server')),
+    connect: clientSettings(properties),
+    consumer: shareSettings(properties, parsed.value('group') ?? 'perf-share-consumer', parsed.value('topic')!),
+    clientIds: count === 1 ? [clientId] : Array.from({ length: count }, (_, index) => `${clientId}-${index + 1}`),
+    showsConsumers: parsed.has('show-consumer-stats'),
+  };
+}

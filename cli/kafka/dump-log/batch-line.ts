@@ -1,0 +1,64 @@
+import { compressionCodec } from '#engine/base/codec.ts';
+import { batchAttributes, batchLayout } from '#engine/protocol/batch-layout.ts';
+import {
+  batchBaseSequence,
+  batchHasDeleteHorizon,
+  batchIsControl,
+  batchIsTransactional,
+  batchLastOffsetDelta,
+  batchLastSequence,
+  batchPartitionLeaderEpoch,
+  batchProducerEpoch,
+  batchRecordCount,
+  magicV2,
+} from '#engine/protocol/records/batch-view.ts';
+import { oldBatchLayout, storedCrc } from '#engine/protocol/records/old-batches.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { StoredBatch } from '../../kit/stored-batches.ts';
+import { int64Text, movedInt64Text } from './numbers.ts';
+
+/** By their number in a batch. */
+const codecNames = Object.keys(compressionCodec);
+
+/** What the attributes of a batch say about its records' times. */
+export function timestampType({ header, magic }: StoredBatch): string {
+  if (magic === 0) return 'NoTimestampType';
+  return (attributesOf(header, magic) & batchAttributes.logAppendTime) === 0 ? 'CreateTime' : 'LogAppendTime';
+}
+
+function attributesOf(header: Uint8Array, magic: number): number {
+  return header[magic < magicV2 ? oldBatchLayout.attributes : batchLayout.attributes + 1];
+}
+
+/** The line of a batch, without its end. Throws CommandError for a codec that does not exist. */
+export function batchLine(batch: StoredBatch, isValid: boolean): string {
+  const { header, magic, position, sizeBytes } = batch;
+  const isOld = magic < magicV2;
+  const codec = codecNames[attributesOf(header, magic) & batchAttributes.codecMask];
+  if (codec === undefined) throw new CommandError(`the batch at position ${position} has an unknown compression type`);
+  const maxTimestamp = isOld ? oldTimestamp(header, magic) : int64Text(header, batchLayout.maxTimestamp);
+  return (
+    `${isOld ? `offset: ${int64Text(header, 0)}` : newPart(header)} position: ${position}` +
+    ` ${timestampType(batch)}: ${maxTimestamp} size: ${sizeBytes} magic: ${magic} compresscodec: ${codec}` +
+    ` crc: ${storedCrc(header, 0)} isvalid: ${isValid}`
+  );
+}
+
+function oldTimestamp(header: Uint8Array, magic: number): string {
+  return magic === 0 ? '-1' : int64Text(header, oldBatchLayout.timestamp);
+}
+
+/** What only batches of magic 2 have. */
+function newPart(header: Uint8Array): string {
+  const horizon = batchHasDeleteHorizon(header, 0)
+    ? `OptionalLong[${int64Text(header, batchLayout.baseTimestamp)}]`
+    : 'OptionalLong.empty';
+  return (
+    `baseOffset: ${int64Text(header, 0)} lastOffset: ${movedInt64Text(header, 0, batchLastOffsetDelta(header, 0))}` +
+    ` count: ${batchRecordCount(header, 0)} baseSequence: ${batchBaseSequence(header, 0)}` +
+    ` lastSequence: ${batchLastSequence(header, 0)} producerId: ${int64Text(header, batchLayout.producerId)}` +
+    ` producerEpoch: ${batchProducerEpoch(header, 0)} partitionLeaderEpoch: ${batchPartitionLeaderEpoch(header, 0)}` +
+    ` isTransactional: ${batchIsTransactional(header, 0)} isControl: ${batchIsControl(header, 0)}` +
+    ` deleteHorizonMs: ${horizon}`
+  );
+}

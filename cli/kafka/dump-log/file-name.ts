@@ -1,0 +1,31 @@
+import { basename, dirname, join } from 'node:path';
+import { bootstrapFileName } from '#engine/quorum/bootstrap-checkpoint.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** The offset that a segment's file begins with, which its name tells. Throws CommandError. */
+export function startOffset(path: string): number {
+  const [digits = ''] = basename(path).split('.');
+  const offset = Number(digits);
+  if (!/^[+-]?\d+$/.test(digits) || !Number.isSafeInteger(offset)) {
+    throw new CommandError(`${path}: a file of a segment is named by its first offset, not "${digits}"`);
+  }
+  return offset;
+}
+
+/** What a snapshot of metadata is of. Throws CommandError. */
+export function snapshotLine(path: string): string {
+  const name = basename(path);
+  if (name === bootstrapFileName) return 'KRaft bootstrap snapshot';
+  const match = /^(\d{20})-(\d{10})\.checkpoint$/.exec(name);
+  if (match === null) {
+    throw new CommandError(
+      `${path}: a snapshot is named by its end offset and epoch, as 00000000000000000007-0000000001`,
+    );
+  }
+  return `Snapshot end offset: ${Number(match[1])}, epoch: ${Number(match[2])}`;
+}
+
+/** The file of the same segment with another ending. */
+export function besides(path: string, suffix: string): string {
+  return join(dirname(path), `${basename(path).split('.')[0]}${suffix}`);
+}

@@ -1,0 +1,117 @@
+/** `bin/kafka-console-consumer.sh`: prints the records of topics. */
+import type { Client } from '../../client/client.ts';
+import type { ReadRecord } from '../../client/read-records.ts';
+import type { ReaderSettings } from '../../client/reader.ts';
+import { ByteOutput } from '../kit/byte-output.ts';
+import type { Command, Streams } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { connectTo } from '../kit/connect.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { linesTo } from '../kit/say.ts';
+import { CommandSignals } from '../kit/stop-signals.ts';
+import { waitForTopic } from '../kit/wait-for-topic.ts';
+import type { Formatter } from './console-consumer/default-formatter.ts';
+import { DeserializeError } from './console-consumer/deserializers.ts';
+import { formatterOf } from './console-consumer/formatters.ts';
+import { type ConsumerOptions, parseConsumerOptions } from './console-consumer/options.ts';
+
+export const run: Command = async (parameters, streams) => {
+  const { stdout, stderr } = streams;
+  const options = parseConsumerOptions(parameters, linesTo(stdout));
+  const formatter = await formatterOf(options.formatter, options.formatterProperties);
+  using stop = new CommandSignals();
+  const consumption = new Consumption(options, formatter, streams, stop.signal);
+  try {
+    await consumption.run();
+  } finally {
+    stderr.write(`Processed a total of ${consumption.count} messages\n`);
+    if (options.tellsEnd) stdout.write('shutdown_complete\n');
+  }
+  return stop.status;
+};
+
+/** How long one read waits before it is looked whether the command is to end. */
+const readWaitMs = 1000;
+const recordsAtOnce = 1000;
+
+class Consumption {
+  count = 0;
+  private readonly options: ConsumerOptions;
+  private readonly formatter: Formatter;
+  private readonly streams: Streams;
+  private readonly signal: AbortSignal;
+  /** Resolves with the signal, for reads that wait. */
+  private readonly stopped: Promise<null>;
+  private endMs: number;
+
+  constructor(options: ConsumerOptions, formatter: Formatter, streams: Streams, signal: AbortSignal) {
+    this.options = options;
+    this.formatter = formatter;
+    this.streams = streams;
+    this.signal = signal;
+    this.endMs = performance.now() + options.timeoutMs;
+    this.stopped = new Promise((resolve) => signal.addEventListener('abort', () => resolve(null)));
+  }
+
+  /** Throws CommandError. */
+  async run(): Promise<void> {
+    const { bootstrap, connect } = this.options;
+    await using client = await connectTo({ bootstrap }, undefined, { ...connect, stderr: this.streams.stderr });
+    try {
+      await this.read(client);
+    } catch (error) {
+      if (error instanceof CommandError) throw error;
+      throw new CommandError(`Error processing message, terminating consumer process: ${thrownText(error)}`);
+    }
+  }
+
+  private async read(client: Client): Promise<void> {
+    const settings = await this.settingsFor(client);
+    if (settings === null) return;
+    const { maxMessages, timeoutMs } = this.options;
+    using output = new ByteOutput(this.streams.stdout);
+    await using reader = client.reader(settings);
+    while (this.count < maxMessages && !this.signal.aborted && !output.isClosed) {
+      const leftMs = this.endMs - performance.now();
+      if (leftMs <= 0) return;
+      const maxRecords = Math.min(recordsAtOnce, maxMessages - this.count);
+      const reading = reader.read({ maxWaitMs: Math.min(leftMs, readWaitMs), maxRecords });
+      const records = await Promise.race([reading, this.stopped]);
+      if (records === null || records.length === 0) continue;
+      await this.print(records, output);
+      this.endMs = performance.now() + timeoutMs;
+    }
+    if (output.isClosed) this.streams.stderr.write('Unable to write to standard out, closing consumer.\n');
+  }
+
+  /** Null when the topic did not come in time. */
+  private async settingsFor(client: Client): Promise<ReaderSettings | null> {
+    const { topic, reader } = this.options;
+    if (topic === null) return reader;
+    const { stderr } = this.streams;
+    const found = await waitForTopic(client, topic, { stderr, signal: this.signal, endMs: this.endMs });
+    if (found === 'never') return null;
+    // All that is in a topic that was waited for is new.
+    return found === 'late' && reader.partitions === undefined ? { ...reader, from: 'earliest' } : reader;
+  }
+
+  /** Throws CommandError for a record that cannot be printed. */
+  private async print(records: readonly ReadRecord[], output: ByteOutput): Promise<void> {
+    const parts: Uint8Array[] = [];
+    for (const record of records) {
+      this.count++;
+      const before = parts.length;
+      try {
+        this.formatter(record, parts);
+      } catch (error) {
+        if (!(error instanceof DeserializeError)) throw error;
+        // What was printed of the record stays out.
+        parts.length = before;
+        if (this.options.skipsErrors) continue;
+        await output.write(parts);
+        throw new CommandError(`Error processing message, terminating consumer process: ${error.message}`);
+      }
+    }
+    await output.write(parts);
+  }
+}

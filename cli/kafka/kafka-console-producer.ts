@@ -1,0 +1,64 @@
+/** `bin/kafka-console-producer.sh`: writes the lines of standard input to a topic. */
+import type { ProducerRecord } from '../../client/producer.ts';
+import type { Command, Streams } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { connectTo } from '../kit/connect.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { LineSplitter } from '../kit/line-splitter.ts';
+import { linesTo } from '../kit/say.ts';
+import { CommandSignals } from '../kit/stop-signals.ts';
+import { recordOf } from './console-producer/line-reader.ts';
+import { parseProducerOptions } from './console-producer/options.ts';
+
+export const run: Command = async (parameters, streams) => {
+  const { stdout, stderr } = streams;
+  const options = parseProducerOptions(parameters, linesTo(stdout));
+  const { topic, bootstrap, format, isSync } = options;
+  using stop = new CommandSignals();
+  await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });
+  await using producer = client.producer(options.producer);
+  let lineNumber = 0;
+  for await (const lines of linesOf(streams, stop.signal)) {
+    for (const line of lines) {
+      const record = recordOf(topic, line, ++lineNumber, format);
+      if (isSync) await producer.send(record).catch(failed);
+      else producer.send(record).catch((error) => stderr.write(`${notSent(record, error)}\n`));
+    }
+    await producer.room();
+  }
+  return stop.status;
+};
+
+function failed(error: unknown): never {
+  throw new CommandError(thrownText(error));
+}
+
+/** Apache Kafka's command logs this, and ends with status 0 all the same. */
+function notSent({ topic, key, value }: ProducerRecord, error: unknown): string {
+  const size = (part: ProducerRecord['value'] | undefined): string => (part == null ? 'null' : `${part.length} bytes`);
+  return `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error: ${thrownText(error)}`;
+}
+
+/** Lines as they come, until the input ends or the command is told to stop. On a terminal each has a prompt. */
+async function* linesOf({ stdin, stdout }: Streams, signal: AbortSignal): AsyncGenerator<readonly string[]> {
+  const splitter = new LineSplitter();
+  const isTerminal = 'isTTY' in stdin && stdin.isTTY === true && 'isTTY' in stdout && stdout.isTTY === true;
+  const prompt = (count: number): void => {
+    if (isTerminal) stdout.write('>'.repeat(count));
+  };
+  const end = (): void => void stdin.destroy();
+  signal.addEventListener('abort', end);
+  try {
+    prompt(1);
+    for await (const chunk of stdin) {
+      const lines = splitter.push(chunk as Buffer);
+      yield lines;
+      prompt(lines.length);
+    }
+    yield splitter.end();
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    signal.removeEventListener('abort', end);
+  }
+}

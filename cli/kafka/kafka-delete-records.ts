@@ -1,0 +1,58 @@
+/** `bin/kafka-delete-records.sh`: deletes the oldest records of partitions. */
+
+import { isError, partitionName } from '../../client/ask-leaders.ts';
+import type { PartitionOffset } from '../../client/delete-records.ts';
+import type { Command } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
+import { requireOptions } from '../kit/option-parser.ts';
+import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
+import { repeated } from '../kit/repeated.ts';
+import { withClient } from '../kit/with-client.ts';
+
+const program: OptionProgram = {
+  summary: 'Delete the records of partitions that lie before given offsets.',
+  options: [
+    requiredBootstrapServer,
+    commandConfig,
+    {
+      name: 'offset-json-file',
+      value: 'file',
+      help: 'What to delete; -1 stands for all that is committed. Required. {"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}',
+    },
+  ],
+};
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const options = parseOptionProgram(program, parameters);
+  requireOptions(options, 'bootstrap-server', 'offset-json-file');
+  const before = parseOffsets(readTextFile(options.value('offset-json-file')!));
+  return withClient(serversOf(options), options.value('command-config'), { stderr }, async (client) => {
+    stdout.write('Executing records delete operation\n');
+    const outcomes = await client.admin.tryDeleteRecords(before);
+    stdout.write('Records delete operation completed:\n');
+    for (const [index, outcome] of outcomes.entries()) {
+      const result = isError(outcome) ? `error: ${thrownText(outcome)}` : `low_watermark: ${outcome.lowWatermark}`;
+      stdout.write(`partition: ${partitionName(before[index]!)}\t${result}\n`);
+    }
+    return 0;
+  });
+};
+
+/** Throws CommandError. */
+function parseOffsets(text: string): PartitionOffset[] {
+  const file = new JsonFields(parseJson(text));
+  if (file.has('version') && file.integer('version') !== 1) {
+    throw new CommandError(`Not supported version field value ${file.integer('version')}`);
+  }
+  if (!file.has('partitions')) throw new CommandError('Missing partitions field');
+  const offsets = file.objects('partitions').map((each) => {
+    return { topic: each.string('topic'), partition: each.integer('partition'), offset: each.long('offset') };
+  });
+  const twice = repeated(offsets.map(partitionName));
+  if (twice.length > 0)
+    throw new CommandError(`Offset json file contains duplicate topic partitions: ${twice.join(',')}`);
+  return offsets;
+}

@@ -1,0 +1,103 @@
+/** `bin/kafka-get-offsets.sh`: offsets of partitions, by place or time. */
+
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { isError, partitionName } from '../../client/ask-leaders.ts';
+import type { Client } from '../../client/client.ts';
+import { refuseError } from '../../client/errors.ts';
+import type { OffsetQuestion, Place } from '../../client/list-offsets.ts';
+import type { Command, Streams } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { connectTo } from '../kit/connect.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
+import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
+import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
+
+/** The numbers are those of the protocol. */
+const places: Readonly<Record<string, Place>> = {
+  '-1': 'latest',
+  '-2': 'earliest',
+  '-3': 'max-timestamp',
+  '-4': 'earliest-local',
+  '-5': 'latest-tiered',
+  '-6': 'earliest-pending-upload',
+};
+const placeNames = Object.entries(places).sort(([a], [b]) => Number(b) - Number(a));
+
+const program: OptionProgram = {
+  summary: 'Show offsets of partitions, as topic:partition:offset.',
+  options: [
+    requiredBootstrapServer,
+    commandConfig,
+    { name: 'topic', value: 'pattern', help: 'Regular expressions for names of topics, separated by commas.' },
+    { name: 'partitions', value: 'ids', help: 'Numbers of partitions, separated by commas.' },
+    {
+      name: 'topic-partitions',
+      value: 'patterns',
+      help: 'In place of --topic and --partitions: topic, topic:3, topic:2-5 (without 5), topic:2- or topic:-5, separated by commas.',
+    },
+    {
+      name: 'time',
+      value: 'time',
+      help: `The first record of this time or later, in milliseconds since 1970, or one of ${placeNames.map(([, name]) => name).join(', ')}. Otherwise latest.`,
+    },
+    { name: 'exclude-internal-topics', help: 'Leave out internal topics.' },
+  ],
+};
+
+export const run: Command = async (parameters, streams) => {
+  const options = parseOptionProgram(program, parameters);
+  requireOptions(options, 'bootstrap-server');
+  try {
+    await printOffsets(options, streams);
+    return 0;
+  } catch (error) {
+    const text = error instanceof CommandError ? error.message : thrownText(error);
+    throw new CommandError(`Error occurred: ${text}`);
+  }
+};
+
+/** Throws CommandError, KafkaError or NoAnswer. */
+async function printOffsets(options: ParsedOptions, { stdout, stderr }: Streams): Promise<void> {
+  const at = parseTime(options.value('time') ?? 'latest');
+  const filter = partitionFilter(options);
+  await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+  const questions = await choosePartitions(client, filter, options.has('exclude-internal-topics'), at);
+  if (questions.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters');
+  const lines: string[] = [];
+  for (const [index, outcome] of (await client.admin.tryOffsets(questions)).entries()) {
+    const { topic, partition } = questions[index]!;
+    if (isError(outcome)) {
+      const name = partitionName({ topic, partition });
+      stderr.write(`Skip getting offsets for topic-partition ${name} due to error: ${thrownText(outcome)}\n`);
+    } else if (outcome.offset >= 0) lines.push(`${topic}:${partition}:${outcome.offset}\n`);
+  }
+  stdout.write(lines.join(''));
+}
+
+function parseTime(text: string): Place {
+  const named = places[text] ?? placeNames.find(([, name]) => name === text)?.[1];
+  if (named !== undefined) return named;
+  const timestampMs = Number(text);
+  if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(timestampMs)) return { timestampMs };
+  const names = placeNames.map(([number, name]) => `${number} or ${name}`).join(' / ');
+  throw new OptionError(`Malformed time argument ${text}. Please use ${names}, or a specified long format timestamp`);
+}
+
+/** By topic and partition. Throws KafkaError. */
+async function choosePartitions(
+  client: Client,
+  filter: PartitionFilter,
+  skipsInternal: boolean,
+  at: Place,
+): Promise<OffsetQuestion[]> {
+  const answer = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
+  refuseError(answer.errorCode, 'Metadata');
+  const chosen = answer.topics.flatMap(({ name, isInternal, partitions }) => {
+    if (name === null || (skipsInternal && isInternal)) return [];
+    const own = partitions.map(({ partitionIndex }) => partitionIndex).filter((partition) => filter(name, partition));
+    return own.map((partition) => ({ topic: name, partition, at }));
+  });
+  return chosen.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}

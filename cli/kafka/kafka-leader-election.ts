@@ -1,0 +1,125 @@
+/** `bin/kafka-leader-election.sh`: elects leaders of partitions. */
+
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { byTopic, partitionName } from '../../client/ask-leaders.ts';
+import type { Client } from '../../client/client.ts';
+import type { TopicPartition } from '../../client/cluster.ts';
+import { refuseError } from '../../client/errors.ts';
+import type { Command } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { exceptionText } from '../kit/exception-text.ts';
+import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
+import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
+import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
+import { repeated } from '../kit/repeated.ts';
+import { withClient } from '../kit/with-client.ts';
+
+const electionTypes = { PREFERRED: 0, UNCLEAN: 1 } as const;
+type ElectionType = keyof typeof electionTypes;
+/** How long the controller may take. */
+const waitMs = 30_000;
+
+const program: OptionProgram = {
+  summary: 'Let partitions elect their leader: the preferred one, or one that is not in sync where none else is left.',
+  options: [
+    requiredBootstrapServer,
+    { ...commandConfig, aliases: ['admin.config'] },
+    {
+      name: 'election-type',
+      value: 'type',
+      help: 'PREFERRED, or UNCLEAN, which may lose records. Required.',
+    },
+    { name: 'topic', value: 'name', help: 'The topic of --partition.' },
+    { name: 'partition', value: 'number', help: 'The partition.' },
+    { name: 'all-topic-partitions', help: 'All partitions.' },
+    {
+      name: 'path-to-json-file',
+      value: 'file',
+      help: 'Several partitions: {"partitions": [{"topic": "foo", "partition": 1}]}',
+    },
+  ],
+};
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const options = parseOptionProgram(program, parameters);
+  const type = checkOptions(options);
+  const partitions = readPartitions(options);
+  const outcomes = await withClient(serversOf(options), options.value('command-config'), { stderr }, (client) =>
+    elect(client, type, partitions),
+  );
+  const names = (isChosen: (code: number) => boolean): string[] =>
+    outcomes.filter(({ code }) => isChosen(code)).map(partitionName);
+  const elected = names((code) => code === 0);
+  const needless = names((code) => code === errorCode.ELECTION_NOT_NEEDED);
+  const failed = outcomes.filter(({ code }) => code !== 0 && code !== errorCode.ELECTION_NOT_NEEDED);
+  if (elected.length > 0) {
+    stdout.write(`Successfully completed leader election (${type}) for partitions ${elected.join(', ')}\n`);
+  }
+  if (needless.length > 0) stdout.write(`Valid replica already elected for partitions ${needless.join(', ')}\n`);
+  for (const each of failed) {
+    const why = exceptionText(each.code, each.text);
+    stdout.write(`Error completing leader election (${type}) for partition: ${partitionName(each)}: ${why}\n`);
+  }
+  if (failed.length > 0) throw new CommandError(`${failed.length} replica(s) could not be elected`);
+  return 0;
+};
+
+/** Throws CommandError. */
+function checkOptions(given: ParsedOptions): ElectionType {
+  const asked = given.value('election-type')?.toUpperCase();
+  const type = (Object.keys(electionTypes) as ElectionType[]).find((known) => known === asked);
+  if (asked !== undefined && type === undefined) {
+    throw new OptionError(`Cannot parse argument '${given.value('election-type')}' of option election-type`);
+  }
+  const missing = ['bootstrap-server', 'election-type'].filter((name) => !given.has(name));
+  if (missing.length === 0 && given.has('topic') && !given.has('partition')) missing.push('partition');
+  if (missing.length > 0) throw new CommandError(`Missing required option(s): ${missing.join(', ')}`);
+  const sources = ['topic', 'all-topic-partitions', 'path-to-json-file'];
+  if (sources.filter((name) => given.has(name)).length !== 1) {
+    throw new CommandError(`One and only one of the following options is required: ${sources.join(', ')}`);
+  }
+  return type!;
+}
+
+/** Null for all partitions. Throws CommandError. */
+function readPartitions(given: ParsedOptions): readonly TopicPartition[] | null {
+  if (given.has('all-topic-partitions')) return null;
+  const topic = given.value('topic');
+  if (topic !== undefined) return [{ topic, partition: given.integer('partition')! }];
+  const file = new JsonFields(parseJson(readTextFile(given.value('path-to-json-file')!)));
+  if (!file.has('partitions')) throw new CommandError('Replica election data is missing "partitions" field');
+  const partitions = file.objects('partitions').map((each) => {
+    return { topic: each.string('topic'), partition: each.integer('partition') };
+  });
+  const twice = repeated(partitions.map(partitionName));
+  if (twice.length === 0) return partitions;
+  throw new CommandError(`Replica election data contains duplicate partitions: [${twice.join(', ')}]`);
+}
+
+interface Outcome extends TopicPartition {
+  readonly code: number;
+  readonly text: string | null;
+}
+
+/** By name. Throws KafkaError. */
+async function elect(
+  client: Client,
+  type: ElectionType,
+  partitions: readonly TopicPartition[] | null,
+): Promise<Outcome[]> {
+  const topicPartitions =
+    partitions === null
+      ? null
+      : [...byTopic(partitions)].map(([topic, own]) => ({ topic, partitions: own.map(({ partition }) => partition) }));
+  const request = { electionType: electionTypes[type], topicPartitions, timeoutMs: waitMs };
+  const answer = await client.call(apiKey.ElectLeaders, request, { controller: true });
+  refuseError(answer.errorCode, 'ElectLeaders');
+  const outcomes = answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+    partitionResult.map((each) => {
+      return { topic, partition: each.partitionId, code: each.errorCode, text: each.errorMessage };
+    }),
+  );
+  return outcomes.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}

@@ -1,0 +1,98 @@
+/** `bin/kafka-metadata-quorum.sh`: shows the quorum of controllers, adds to it and takes away from it. */
+import { type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
+import { addController, removeController } from '../kit/change-voters.ts';
+import type { Command } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { bootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { readPropertiesFile } from '../kit/properties-file.ts';
+import { linesTo } from '../kit/say.ts';
+import { withClient } from '../kit/with-client.ts';
+import { replicationText, statusText } from './metadata-quorum/describe-quorum.ts';
+
+const dryRun = { name: 'dry-run', help: 'Only say what would be done.' } as const;
+
+const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
+  name: 'kafka-metadata-quorum',
+  summary: 'Look at the quorum of controllers, or change its voters.',
+  common: [
+    bootstrapServer,
+    { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, separated by commas.' },
+    {
+      name: 'command-config',
+      value: 'file',
+      help: "Properties file with settings of the client. For add-controller it is the new controller's own.",
+    },
+  ],
+  exclusive: [{ names: ['bootstrap-server', 'bootstrap-controller'], required: true }],
+  commands: {
+    describe: {
+      summary: 'Show the quorum.',
+      arguments: [
+        { name: 'status', help: 'Leader, epoch, greatest lag, and who takes part.' },
+        { name: 'replication', help: 'How far each node has read the log.' },
+        { name: 'human-readable', help: 'With --replication: times as distances from now.' },
+      ],
+    },
+    'add-controller': { summary: 'Make a controller a voter.', arguments: [dryRun] },
+    'remove-controller': {
+      summary: 'Take the vote from a controller.',
+      arguments: [
+        { name: 'controller-id', short: 'i', value: 'id', required: true, help: 'Its node.id.' },
+        { name: 'controller-directory-id', short: 'd', value: 'uuid', required: true, help: 'Its directory.id.' },
+        dryRun,
+        { name: 'unregister', help: 'Take its registration away, too.' },
+      ],
+    },
+  },
+};
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const say = linesTo(stdout);
+  const { command, arguments: given } = parseProgram(program, parameters);
+  if (command === 'describe') checkDescribe(given);
+  const config = given.value('command-config');
+  if (command === 'add-controller' && config === undefined) {
+    throw new CommandError(
+      'You must supply the configuration file of the controller you are adding when using add-controller.',
+    );
+  }
+  const servers = serversOf(given);
+  await withClient(servers, config, { stderr }, async (client) => {
+    if (command === 'describe') {
+      const isReplication = given.has('replication');
+      say(await (isReplication ? replicationText(client, given.has('human-readable')) : statusText(client, servers)));
+    } else if (command === 'add-controller') {
+      say(await addController(client, readPropertiesFile(config!), given.has('dry-run')));
+    } else {
+      const removal = {
+        id: integer(given, 'controller-id'),
+        directoryId: given.value('controller-directory-id')!,
+        isDryRun: given.has('dry-run'),
+        unregisters: given.has('unregister'),
+      };
+      for await (const line of removeController(client, removal)) say(line);
+    }
+  });
+  return 0;
+};
+
+/** Throws CommandError. */
+function checkDescribe(given: Arguments): void {
+  const wants = ['status', 'replication'].filter((name) => given.has(name));
+  if (wants.length > 1) {
+    throw new CommandError('Only one of --status or --replication should be specified with describe sub-command');
+  }
+  if (wants.length === 0) {
+    throw new CommandError('One of --status or --replication must be specified with describe sub-command');
+  }
+  if (given.has('human-readable') && !given.has('replication')) {
+    throw new CommandError('The option --human-readable is only supported along with --replication');
+  }
+}
+
+function integer(given: Arguments, name: string): number {
+  const text = given.value(name)!;
+  if (!/^[+-]?\d{1,10}$/.test(text))
+    throw new CommandError(`argument --${name}: could not convert '${text}' to Integer`);
+  return Number(text);
+}

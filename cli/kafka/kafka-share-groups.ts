@@ -1,0 +1,41 @@
+/** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes where they begin. */
+import type { Client } from '../../client/client.ts';
+import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import type { Command } from '../kit/command.ts';
+import { connectTo } from '../kit/connect.ts';
+import { serversOf } from '../kit/connection-options.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { type Output, outputTo } from '../kit/say.ts';
+import { GroupCommandFailure } from './consumer-groups/failure.ts';
+import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
+import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';
+import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
+import { resetShareOffsets } from './share-groups/reset.ts';
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const output = outputTo({ stdout, stderr });
+  const options = parseShareGroupsOptions(parameters);
+  const { parsed } = options;
+  const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
+  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
+  try {
+    await carryOut(client, options, output);
+  } catch (error) {
+    const isOwn = error instanceof GroupCommandFailure;
+    if (!(isOwn || error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    // The status is 0, as that of Apache Kafka's command.
+    output.say(`\nError: Executing share group command failed due to ${isOwn ? error.message : thrownText(error)}`);
+  }
+  return 0;
+};
+
+async function carryOut(client: Client, { action, parsed }: ShareGroupsOptions, output: Output): Promise<void> {
+  if (action === 'list') return listGroupsInStates(client, parsed, output);
+  if (action === 'reset-offsets') return resetShareOffsets(client, parsed.value('group')!, parsed, output);
+  if (action === 'delete-offsets') {
+    return deleteShareOffsets(client, parsed.value('group')!, parsed.values('topic'), output);
+  }
+  const groups = parsed.has('all-groups') ? (await groupStates(client)).keys() : new Set(parsed.values('group'));
+  if (action === 'delete') return deleteShareGroups(client, [...groups], output);
+  return describeShareGroups(client, [...groups].sort(), parsed, output);
+}

@@ -1,0 +1,37 @@
+/** `bin/kafka-storage.sh`, with the commands, flags, texts and exit statuses of Apache Kafka's tool. */
+import { SystemRandom } from '#engine/io/random.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
+import type { Command } from '../kit/command.ts';
+import { readBrokerConfig } from '../kit/properties-file.ts';
+import { linesTo } from '../kit/say.ts';
+import { parseStorageArguments } from '../kit/storage/arguments.ts';
+import { featureDependencies, parseFeatureLevel, versionMapping } from '../kit/storage/feature-levels.ts';
+import { format } from '../kit/storage/format.ts';
+import { planFormat } from '../kit/storage/format-plan.ts';
+import { storageInfo } from './storage/info.ts';
+
+export const run: Command = async (parameters, { stdout }) => {
+  const say = linesTo(stdout);
+  const args = parseStorageArguments(parameters);
+  switch (args.command) {
+    case 'random-uuid':
+      say(randomUuid(new SystemRandom()));
+      return 0;
+    case 'version-mapping':
+      versionMapping(args.release).forEach(say);
+      return 0;
+    case 'feature-dependencies':
+      for (const feature of args.features) featureDependencies(parseFeatureLevel(feature)).forEach(say);
+      return 0;
+    case 'info': {
+      const { lines, hasProblems } = await storageInfo(readBrokerConfig(args.config));
+      lines.forEach(say);
+      return hasProblems ? 1 : 0;
+    }
+    case 'format': {
+      const config = readBrokerConfig(args.config);
+      await format(config, planFormat(config, args), args.ignoreFormatted, say);
+      return 0;
+    }
+  }
+};

@@ -1,0 +1,39 @@
+/** `bin/kafka-topics.sh`: creates, deletes, describes and lists topics. */
+import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import type { Command } from '../kit/command.ts';
+import { CommandError, SettingsError } from '../kit/command-error.ts';
+import { connectTo } from '../kit/connect.ts';
+import { serversOf } from '../kit/connection-options.ts';
+import { parseOptionProgram } from '../kit/option-program.ts';
+import { linesTo } from '../kit/say.ts';
+import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
+import { describe } from './topics/describe.ts';
+import { matchingTopics } from './topics/matching-topics.ts';
+import { checkOptions, program } from './topics/options.ts';
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const options = parseOptionProgram(program, parameters);
+  const say = linesTo(stdout);
+  const action = checkOptions(options);
+  if (options.has('delete-config')) {
+    stderr.write('--delete-config has no effect since Kafka 4.0: use kafka-configs.sh --alter --delete-config.\n');
+  }
+  if (options.has('topic') && options.has('topic-id') && options.has('if-exists')) {
+    say('Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID');
+  }
+  try {
+    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+    if (action === 'list') say((await matchingTopics(client, options)).map(({ name }) => name).join('\n'));
+    else if (action === 'describe') await describe(client, options, (text) => stdout.write(text));
+    else if (action === 'create') await createTopic(client, options, say);
+    else if (action === 'alter') await alterTopics(client, options);
+    else await deleteTopics(client, options);
+    return 0;
+  } catch (error) {
+    const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoAnswer;
+    if (!isForUser || error instanceof SettingsError) throw error;
+    // Scripts find it on standard output, as Apache Kafka's command writes it.
+    say(`Error while executing topic command : ${error instanceof KafkaError ? error.text : error.message}`);
+    return 1;
+  }
+};

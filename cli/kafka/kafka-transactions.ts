@@ -1,0 +1,212 @@
+/** `bin/kafka-transactions.sh`: looks at transactions and their producers, and ends transactions that hang. */
+import type { Client } from '../../client/client.ts';
+import type { KafkaError } from '../../client/errors.ts';
+import { defaultSettings } from '../../client/settings.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import { type Argument, type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
+import type { Command } from '../kit/command.ts';
+import { clientSettings } from '../kit/connect.ts';
+import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
+import { readPropertiesFile } from '../kit/properties-file.ts';
+import { withClient } from '../kit/with-client.ts';
+import { abort, parseAbortion } from './transactions/abort.ts';
+import {
+  coordinatorOfTransaction,
+  describeTransaction,
+  listTransactions,
+  terminateTransaction,
+} from './transactions/coordinated.ts';
+import { explain } from './transactions/explain.ts';
+import { findHanging, parseSearch, type Search } from './transactions/find-hanging.ts';
+import { integerArgument, longArgument } from './transactions/numbers.ts';
+
+const topic: Argument = { name: 'topic', value: 'topic', required: true, help: 'The topic.' };
+const partition: Argument = { name: 'partition', value: 'number', required: true, help: 'The partition.' };
+
+type Name = 'list' | 'describe' | 'describe-producers' | 'abort' | 'find-hanging' | 'forceTerminateTransaction';
+
+const program: Program<Name> = {
+  name: 'kafka-transactions.sh',
+  summary: 'Look at transactions and their producers, and end transactions that hang.',
+  common: [commandConfig, { ...bootstrapServer, required: true }],
+  commands: {
+    list: {
+      summary: 'Show the transactional ids and what their transactions do.',
+      arguments: [
+        { name: 'duration-filter', value: 'ms', help: 'Only transactions that have been open for longer.' },
+        {
+          name: 'transactional-id-pattern',
+          value: 'regex',
+          help: 'Only transactional ids that match as a whole.',
+        },
+      ],
+    },
+    describe: {
+      summary: 'Show the transaction of one transactional id.',
+      arguments: [{ name: 'transactional-id', value: 'id', required: true, help: 'The transactional id.' }],
+    },
+    'describe-producers': {
+      summary: 'Show the producers that a partition knows.',
+      arguments: [
+        { name: 'broker-id', value: 'id', help: 'Ask the replica on this broker, and not the leader.' },
+        topic,
+        partition,
+      ],
+    },
+    abort: {
+      summary: 'End a hanging transaction in one partition.',
+      arguments: [
+        topic,
+        partition,
+        { name: 'start-offset', value: 'offset', help: 'Where it begins, as find-hanging shows it.' },
+        { name: 'producer-id', value: 'id', help: 'In place of --start-offset, with the next two.' },
+        { name: 'producer-epoch', value: 'epoch', help: "The producer's epoch." },
+        { name: 'coordinator-epoch', value: 'epoch', help: "The coordinator's epoch." },
+      ],
+    },
+    'find-hanging': {
+      summary: 'Find transactions that no coordinator will end.',
+      arguments: [
+        { name: 'broker-id', value: 'id', help: 'Search the replicas on this broker.' },
+        {
+          name: 'max-transaction-timeout',
+          value: 'minutes',
+          help: 'Only transactions whose last record is older; 15 minutes unless given.',
+        },
+        { name: 'topic', value: 'topic', help: 'Search this topic.' },
+        { name: 'partition', value: 'number', help: 'Search this partition of --topic.' },
+      ],
+    },
+    forceTerminateTransaction: {
+      summary: 'Fence the producer of a transactional id and abort its transaction.',
+      arguments: [{ name: 'transactionalId', value: 'id', required: true, help: 'The transactional id.' }],
+    },
+  },
+};
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const asksForVersion = parameters.length === 1 && parameters[0] === '-v';
+  const { command, arguments: given } = parseProgram(program, asksForVersion ? ['--version'] : parameters);
+  const work = prepare[command](given);
+  const text = await withClient(serversOf(given), given.value('command-config'), { stderr }, work);
+  if (text !== undefined) stdout.write(`${text}\n`);
+  return 0;
+};
+
+/** What is done once a broker answers, and then the text to show. */
+type Work = (client: Client) => Promise<string | undefined>;
+
+/** Each throws CommandError for arguments that make no sense, before anything is asked. */
+const prepare: Readonly<Record<Name, (given: Arguments) => Work>> = {
+  list(given) {
+    const durationFilter = longArgument(given, 'duration-filter') ?? -1n;
+    const transactionalIdPattern = given.value('transactional-id-pattern') ?? null;
+    return (client) => listText(client, { durationFilter, transactionalIdPattern });
+  },
+  describe: (given) => (client) => transactionText(client, given.value('transactional-id')!),
+  'describe-producers'(given) {
+    const at = partitionOf(given);
+    const broker = integerArgument(given, 'broker-id');
+    return (client) => producersText(client, at, broker);
+  },
+  abort(given) {
+    const at = partitionOf(given);
+    const abortion = parseAbortion(given);
+    return async (client) => {
+      await abort(client, at, abortion);
+      return undefined;
+    };
+  },
+  'find-hanging'(given) {
+    const search = parseSearch(given);
+    return (client) => hangingText(client, search);
+  },
+  forceTerminateTransaction(given) {
+    const id = given.value('transactionalId')!;
+    const config = given.value('command-config');
+    const settings = {
+      ...defaultSettings,
+      ...(config === undefined ? {} : clientSettings(readPropertiesFile(config))),
+    };
+    return async (client) => {
+      const what = `Failed to force terminate transactionalId \`${id}\``;
+      await explain(what, terminateTransaction(client, id, settings));
+      return undefined;
+    };
+  },
+};
+
+function partitionOf(given: Arguments) {
+  return { topic: given.value('topic')!, partition: integerArgument(given, 'partition')! };
+}
+
+async function listText(client: Client, filters: Parameters<typeof listTransactions>[1]): Promise<string> {
+  const listed = await explain('Failed to list transactions', listTransactions(client, filters));
+  return tableText(
+    ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'],
+    listed.map((each) => [each.transactionalId, each.coordinator, each.producerId, each.transactionState]),
+  );
+}
+
+async function transactionText(client: Client, id: string): Promise<string> {
+  const reasonOf = ({ code, text }: KafkaError): string => {
+    if (code !== errorCode.TRANSACTIONAL_ID_NOT_FOUND) return text;
+    return `DescribeTransactions request for transactionalId \`${id}\` failed because the ID could not be found`;
+  };
+  const what = `Failed to describe transaction state of transactional-id \`${id}\``;
+  const state = await explain(what, describeTransaction(client, id), reasonOf);
+  const coordinator = await explain(what, coordinatorOfTransaction(client, id));
+  const startMs = state.transactionStartTimeMs;
+  const isOpen = startMs >= 0n;
+  const partitions = state.topics.flatMap((each) => each.partitions.map((index) => `${each.topic}-${index}`));
+  const columns = {
+    CoordinatorId: coordinator,
+    TransactionalId: id,
+    ProducerId: state.producerId,
+    ProducerEpoch: state.producerEpoch,
+    TransactionState: state.transactionState,
+    TransactionTimeoutMs: state.transactionTimeoutMs,
+    CurrentTransactionStartTimeMs: isOpen ? startMs : 'None',
+    TransactionDurationMs: isOpen ? BigInt(Date.now()) - startMs : 'None',
+    TopicPartitions: partitions.join(','),
+  };
+  return tableText(Object.keys(columns), [Object.values(columns)]);
+}
+
+async function producersText(client: Client, at: ReturnType<typeof partitionOf>, broker?: number): Promise<string> {
+  const where = broker === undefined ? 'leader' : `broker ${broker}`;
+  const what = `Failed to describe producers for partition ${at.topic}-${at.partition} on ${where}`;
+  const [found] = await explain(what, client.admin.producers([at], broker));
+  const headers = ['ProducerId', 'ProducerEpoch', 'LatestCoordinatorEpoch', 'LastSequence', 'LastTimestamp'];
+  const rows = (found?.producers ?? []).map((each) => [
+    each.producerId,
+    each.producerEpoch,
+    each.coordinatorEpoch,
+    each.lastSequence,
+    each.lastTimestamp,
+    each.currentTxnStartOffset < 0n ? 'None' : each.currentTxnStartOffset,
+  ]);
+  return tableText([...headers, 'CurrentTransactionStartOffset'], rows);
+}
+
+async function hangingText(client: Client, search: Search): Promise<string> {
+  const rows = (await findHanging(client, search)).map(({ producer, ...at }) => [
+    at.topic,
+    at.partition,
+    producer.producerId,
+    producer.producerEpoch,
+    producer.coordinatorEpoch,
+    producer.currentTxnStartOffset,
+    producer.lastTimestamp,
+    (BigInt(Date.now()) - producer.lastTimestamp) / 60_000n,
+  ]);
+  const headers = ['Topic', 'Partition', 'ProducerId', 'ProducerEpoch', 'CoordinatorEpoch', 'StartOffset'];
+  return tableText([...headers, 'LastTimestamp', 'Duration(min)'], rows);
+}
+
+/** Columns as wide as their widest cell, each with a tab behind it. */
+function tableText(headers: readonly string[], rows: readonly (readonly unknown[])[]): string {
+  const cells = [headers, ...rows.map((row) => row.map(String))];
+  const widths = headers.map((_, column) => cells.reduce((width, row) => Math.max(width, row[column]!.length), 0));
+  return cells.map((row) => row.map((cell, column) => `${cell.padEnd(widths[column]!)}\t`).join('')).join('\n');
+}

@@ -1,0 +1,132 @@
+/** `bin/kafka-verifiable-consumer.sh`: reads a topic as a member of a group and prints, as JSON, all that happens. */
+import { partitionName } from '../../client/ask-leaders.ts';
+import type { ReadRecord } from '../../client/read-records.ts';
+import type { RecordReader } from '../../client/reader.ts';
+import { requireAddresses } from '../kit/bootstrap-addresses.ts';
+import { readerSettings } from '../kit/client-settings.ts';
+import type { Command } from '../kit/command.ts';
+import { CommandError } from '../kit/command-error.ts';
+import { clientSettings, connectTo } from '../kit/connect.ts';
+import { thrownText } from '../kit/exception-text.ts';
+import { linesTo } from '../kit/say.ts';
+import { CommandSignals } from '../kit/stop-signals.ts';
+import { waitForTopic } from '../kit/wait-for-topic.ts';
+import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
+import { eventWriter } from './verifiable/events.ts';
+
+const program: VerifiableProgram = {
+  name: 'verifiable-consumer',
+  summary: 'Read a topic as a member of a group, and print a line of JSON for each event.',
+  arguments: [
+    { name: 'topic', value: 'TOPIC', required: true, help: 'The topic to read.' },
+    { name: 'group-id', value: 'GROUP', required: true, help: 'The group.' },
+    { name: 'group-instance-id', value: 'ID', help: 'Makes the member a static one.' },
+    {
+      name: 'group-protocol',
+      value: 'PROTOCOL',
+      help: 'classic or consumer; the member uses the classic one with both.',
+    },
+    { name: 'group-remote-assignor', value: 'NAME', help: 'Taken, and of no effect.' },
+    { name: 'max-messages', value: 'COUNT', help: 'How many records to read; until a signal comes by default.' },
+    { name: 'session-timeout', value: 'MS', help: 'After how long without a sign of life the member is removed.' },
+    { name: 'verbose', help: 'Print each record.' },
+    { name: 'enable-autocommit', help: 'Commit offsets now and then, not after each read.' },
+    { name: 'close-timeout', value: 'MS', help: 'Taken, and of no effect.' },
+    { name: 'reset-policy', value: 'POLICY', help: 'earliest (the default), latest or none.' },
+    { name: 'assignment-strategy', value: 'CLASS', help: 'RangeAssignor (the default) or RoundRobinAssignor.' },
+  ],
+  oldConfig: 'consumer.config',
+};
+
+type Tell = ReturnType<typeof eventWriter>;
+
+export const run: Command = async (parameters, { stdout, stderr }) => {
+  const given = parseVerifiable(program, parameters, linesTo(stdout));
+  const tell = eventWriter(stdout);
+  const properties = consumerProperties(given);
+  using stop = new CommandSignals();
+  const servers = { bootstrap: requireAddresses(given.text('bootstrap-server')) };
+  await using client = await connectTo(servers, undefined, { ...clientSettings(properties), stderr });
+  tell('startup_complete');
+  stop.signal.addEventListener('abort', () => tell('shutdown_requested'));
+  const wait = { stderr, signal: stop.signal, endMs: Number.POSITIVE_INFINITY };
+  await waitForTopic(client, given.text('topic')!, wait);
+  const reader = client.reader({
+    ...readerSettings(properties),
+    topics: [given.text('topic')!],
+    group: given.text('group-id')!,
+    onAssigned: (partitions) => tell('partitions_assigned', { partitions }),
+    onRevoked: (partitions) => tell('partitions_revoked', { partitions }),
+  });
+  try {
+    await consume(reader, given, tell, stop.signal);
+  } catch (error) {
+    throw new CommandError(thrownText(error));
+  } finally {
+    await reader.close();
+    tell('shutdown_complete');
+  }
+  // Apache Kafka's command prints this whenever its virtual machine ends.
+  if (!stop.signal.aborted) tell('shutdown_requested');
+  return stop.status;
+};
+
+function consumerProperties(given: VerifiableArguments): Map<string, string> {
+  const { properties } = given;
+  const named: readonly (readonly [string, string | undefined])[] = [
+    ['group.instance.id', given.text('group-instance-id')],
+    ['session.timeout.ms', given.text('session-timeout')],
+    ['auto.offset.reset', given.text('reset-policy') ?? 'earliest'],
+    ['enable.auto.commit', String(given.has('enable-autocommit'))],
+    [
+      'partition.assignment.strategy',
+      given.text('assignment-strategy') ?? 'org.apache.kafka.clients.consumer.RangeAssignor',
+    ],
+  ];
+  for (const [key, value] of named) if (value !== undefined) properties.set(key, value);
+  return properties;
+}
+
+const readWaitMs = 200;
+
+async function consume(
+  reader: RecordReader,
+  given: VerifiableArguments,
+  tell: Tell,
+  signal: AbortSignal,
+): Promise<void> {
+  const most = given.limit('max-messages');
+  for (let count = 0; count < most && !signal.aborted; ) {
+    const records = await reader.read({ maxWaitMs: readWaitMs, maxRecords: Math.min(500, most - count) });
+    if (records.length === 0) continue;
+    count += records.length;
+    if (given.has('verbose')) for (const record of records) tell('record_data', shown(record));
+    const partitions = [...Map.groupBy(records, partitionName).values()].map((own) => {
+      const { topic, partition, offset: minOffset } = own[0]!;
+      return { topic, partition, count: own.length, minOffset, maxOffset: own.at(-1)!.offset };
+    });
+    tell('records_consumed', { count: records.length, partitions });
+    if (!given.has('enable-autocommit')) await commit(reader, partitions, tell);
+  }
+}
+
+async function commit(
+  reader: RecordReader,
+  read: readonly { readonly topic: string; readonly partition: number; readonly maxOffset: number }[],
+  tell: Tell,
+): Promise<void> {
+  const offsets = read.map(({ topic, partition, maxOffset }) => ({ topic, partition, offset: maxOffset + 1 }));
+  try {
+    await reader.commit(offsets);
+    tell('offsets_committed', { offsets, success: true });
+  } catch (error) {
+    tell('offsets_committed', { offsets, success: false, error: thrownText(error) });
+  }
+}
+
+const text = new TextDecoder();
+
+function shown({ key, value, topic, partition, offset }: ReadRecord): object {
+  const decode = (bytes: Uint8Array | null): string | null => (bytes === null ? null : text.decode(bytes));
+  return { key: decode(key), value: decode(value), topic, partition, offset };
+}

@@ -1,0 +1,63 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { fileSuffix, parseOffsetFileName } from '#engine/log/file-names.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+export interface MetadataSource {
+  readonly path: string;
+  /** Records before it are in an earlier source. */
+  readonly fromOffset: number;
+}
+
+const metadataDirectory = '__cluster_metadata-0';
+const snapshotName = /^(\d{20})-\d{10}\.checkpoint$/;
+
+interface Stored {
+  readonly path: string;
+  /** The first offset of a segment; the first that a snapshot does not contain. */
+  readonly offset: number;
+}
+
+/**
+ * The files to read for `path`: a snapshot or the first segment alone, a later segment with what came before it, and all
+ * of a directory. Throws CommandError.
+ */
+export function metadataSources(path: string): readonly MetadataSource[] {
+  if (!existsSync(path)) throw new CommandError(`${path}: No such file or directory`);
+  if (statSync(path).isDirectory()) {
+    const inside = join(path, metadataDirectory);
+    const found = upTo(existsSync(inside) ? inside : path, Number.POSITIVE_INFINITY);
+    if (found.length === 0) throw new CommandError(`${path}: no log of metadata is in this directory`);
+    return found;
+  }
+  const name = parseOffsetFileName(basename(path));
+  const isLater = name !== null && name.suffix === fileSuffix.log && name.offset > 0;
+  const before = isLater ? upTo(dirname(path), name.offset) : [];
+  return before.length > 0 ? before : [{ path, fromOffset: 0 }];
+}
+
+/** The newest snapshot, and the segments after it up to the one that begins at `lastOffset`. */
+function upTo(directory: string, lastOffset: number): MetadataSource[] {
+  const names = readdirSync(directory).sort();
+  const segments = names.flatMap((name): Stored[] => {
+    const parsed = parseOffsetFileName(name);
+    return parsed?.suffix === fileSuffix.log ? [{ path: join(directory, name), offset: parsed.offset }] : [];
+  });
+  const end = segments.find(({ offset }) => offset > lastOffset)?.offset ?? Number.POSITIVE_INFINITY;
+  const snapshot = names
+    .flatMap((name): Stored[] => {
+      const match = snapshotName.exec(name);
+      return match === null ? [] : [{ path: join(directory, name), offset: Number(match[1]) }];
+    })
+    .filter(({ offset }) => offset <= end)
+    .at(-1);
+  const fromOffset = snapshot?.offset ?? 0;
+  const wanted = segments.filter(({ offset }, index) => {
+    const next = segments[index + 1]?.offset ?? Number.POSITIVE_INFINITY;
+    return offset <= lastOffset && next > fromOffset;
+  });
+  return [
+    ...(snapshot === undefined ? [] : [{ path: snapshot.path, fromOffset: 0 }]),
+    ...wanted.map((segment) => ({ path: segment.path, fromOffset })),
+  ];
+}

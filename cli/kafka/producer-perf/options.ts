@@ -1,0 +1,186 @@
+/** The command line of `kafka-producer-perf-test.sh`. */
+import type { ProducerSettings } from '../../../client/producer.ts';
+import type { ConnectSettings } from '../../../client/settings.ts';
+import { type Argument, type Arguments, parseArguments, type Subcommand } from '../../kit/argument-parser.ts';
+import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
+import { producerSettings } from '../../kit/client-settings.ts';
+import { UsageError } from '../../kit/command-error.ts';
+import { clientSettings } from '../../kit/connect.ts';
+import { fileAndValues } from '../../kit/property-values.ts';
+import {
+  keys,
+  monotonicPayloads,
+  type PartOfRecord,
+  payloadsOfFile,
+  randomNumbers,
+  randomPayloads,
+} from './payloads.ts';
+
+export interface PerfOptions {
+  readonly topic: string;
+  readonly bootstrap: string;
+  readonly connect: ConnectSettings;
+  readonly producer: ProducerSettings;
+  readonly recordCount: number;
+  /** Records a second; infinite for no limit. */
+  readonly throughput: number;
+  readonly warmupCount: number;
+  readonly intervalMs: number;
+  readonly showsMetrics: boolean;
+  readonly payload: PartOfRecord;
+  readonly key: PartOfRecord;
+}
+
+/** Enough to keep brokers busy. More would only wait, and count as latency. */
+const bufferBytes = 8 * 1024 * 1024;
+
+const programName = 'kafka-producer-perf-test';
+const properties = { value: 'KEY=VALUE', multiple: true, takesMany: true } as const;
+
+const known: readonly Argument[] = [
+  { name: 'bootstrap-server', value: 'HOST:PORT', help: 'Brokers to connect to, separated by commas.' },
+  { name: 'topic', value: 'TOPIC', required: true, help: 'The topic to write to.' },
+  { name: 'num-records', value: 'COUNT', required: true, help: 'How many records to send.' },
+  { name: 'record-size', value: 'BYTES', help: 'Send random letters, so many in each record.' },
+  { name: 'payload-file', value: 'FILE', help: 'Send lines of this file, in random order.' },
+  { name: 'payload-monotonic', help: 'Send the numbers from 0 on.' },
+  { name: 'payload-delimiter', value: 'TEXT', help: 'What separates payloads in the file; a line end by default.' },
+  {
+    name: 'throughput',
+    value: 'RATE',
+    required: true,
+    help: 'At most about so many records a second; -1 for no limit.',
+  },
+  { name: 'command-property', ...properties, help: 'Settings of the producer, such as linger.ms=10 batch.size=65536.' },
+  { name: 'command-config', value: 'FILE', help: 'Properties file with settings of the producer.' },
+  { name: 'producer-props', ...properties, help: 'The older name of --command-property.' },
+  { name: 'producer.config', value: 'FILE', help: 'The older name of --command-config.' },
+  { name: 'print-metrics', help: 'Print counters of the producer at the end.' },
+  { name: 'transactional-id', value: 'ID', help: 'Refused: this command does not write in transactions.' },
+  { name: 'transaction-duration-ms', value: 'MS', help: 'Refused likewise.' },
+  { name: 'warmup-records', value: 'COUNT', help: 'A second summary leaves out so many records at the start.' },
+  { name: 'reporting-interval', value: 'MS', help: 'How often progress is printed; 5000 by default.' },
+  {
+    name: 'key-distribution',
+    value: 'KIND',
+    help: 'none (the default), range or random: the keys, see --record-key-range.',
+  },
+  { name: 'record-key-range', value: 'COUNT', help: 'Keys are the numbers below this one.' },
+  {
+    name: 'random-seed',
+    value: 'NUMBER',
+    help: 'Random letters and keys are the same for the same seed; 0 by default.',
+  },
+];
+
+const command: Subcommand = {
+  summary: 'Measure how fast records can be written to a topic.',
+  arguments: known,
+  exclusive: [{ names: ['record-size', 'payload-file', 'payload-monotonic'], required: true }],
+};
+
+function refuse(why: string): UsageError {
+  return new UsageError(
+    `usage: ${programName} [-h] --topic TOPIC --num-records COUNT --throughput RATE ...`,
+    `${programName}: error: ${why}`,
+  );
+}
+
+function integer(given: Arguments, name: string): number | undefined {
+  const text = given.value(name);
+  if (text === undefined) return undefined;
+  if (/^[+-]?\d{1,15}$/.test(text)) return Number(text);
+  throw refuse(`argument --${name}: could not convert '${text}' to a whole number`);
+}
+
+/** Throws UsageError unless the number is above zero or not given. */
+function positive(given: Arguments, name: string): number | undefined {
+  const value = integer(given, name);
+  if (value === undefined || value > 0) return value;
+  throw refuse(`--${name} should be greater than zero.`);
+}
+
+/** Throws CommandError and TextRequested. */
+export function parsePerfOptions(parameters: readonly string[], say: (line: string) => void): PerfOptions {
+  const given = parseArguments(programName, command, parameters);
+  const recordCount = positive(given, 'num-records')!;
+  const warmupCount = Math.max(0, integer(given, 'warmup-records') ?? 0);
+  if (warmupCount >= recordCount) {
+    throw refuse(
+      'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
+    );
+  }
+  positive(given, 'record-size');
+  const settings = producerProperties(given, say);
+  if (given.has('transactional-id') || given.has('transaction-duration-ms')) {
+    throw refuse('--transactional-id and --transaction-duration-ms: this command does not write in transactions');
+  }
+  const throughput = integer(given, 'throughput')!;
+  if (throughput === 0) throw refuse('--throughput 0 would send nothing; -1 stands for no limit.');
+  const intervalMs = positive(given, 'reporting-interval') ?? 5000;
+  const key = keysOf(given);
+  return {
+    topic: given.value('topic')!,
+    bootstrap: requireAddresses(settings.get('bootstrap.servers')),
+    connect: { clientId: 'perf-producer-client', ...clientSettings(settings) },
+    producer: { bufferBytes, ...producerSettings(settings) },
+    recordCount,
+    throughput: throughput < 0 ? Number.POSITIVE_INFINITY : throughput,
+    ...{ warmupCount, intervalMs, key },
+    showsMetrics: given.has('print-metrics'),
+    payload: payloadsOf(given, recordCount, say),
+  };
+}
+
+function producerProperties(given: Arguments, say: (line: string) => void): Map<string, string> {
+  const places = ['bootstrap-server', 'command-property', 'producer-props', 'producer.config', 'command-config'];
+  if (!places.some((name) => given.has(name))) {
+    throw refuse(
+      'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
+    );
+  }
+  for (const [now, old] of [
+    ['command-property', 'producer-props'],
+    ['command-config', 'producer.config'],
+  ] as const) {
+    if (given.has(now) && given.has(old)) throw refuse(`--${now} and --${old} cannot be specified together.`);
+    if (!given.has(old)) continue;
+    say(`Option --${old} has been deprecated and will be removed in a future version. Use --${now} instead.`);
+  }
+  const words = [...given.values('producer-props'), ...given.values('command-property')];
+  const invalid = words.find((word) => !/^[^=]+=/.test(word));
+  if (invalid !== undefined) throw refuse(`Invalid property: ${invalid}`);
+  const settings = fileAndValues(given.value('command-config') ?? given.value('producer.config'), words);
+  const bootstrap = given.value('bootstrap-server');
+  if (bootstrap !== undefined) settings.set('bootstrap.servers', bootstrap);
+  return settings;
+}
+
+function payloadsOf(given: Arguments, recordCount: number, say: (line: string) => void): PartOfRecord {
+  const random = randomNumbers(integer(given, 'random-seed') ?? 0);
+  const file = given.value('payload-file');
+  if (file !== undefined) {
+    const delimiter = (given.value('payload-delimiter') ?? '\\n').replaceAll('\\n', '\n');
+    return payloadsOfFile(file, delimiter, random, say);
+  }
+  return given.has('payload-monotonic')
+    ? monotonicPayloads
+    : randomPayloads(integer(given, 'record-size')!, recordCount, random);
+}
+
+function keysOf(given: Arguments): PartOfRecord {
+  const range = positive(given, 'record-key-range');
+  const distribution = given.value('key-distribution') ?? 'none';
+  if (!['none', 'range', 'random'].includes(distribution)) {
+    throw refuse(
+      `argument --key-distribution: invalid choice: '${distribution}' (choose from 'none', 'range', 'random')`,
+    );
+  }
+  if (distribution !== 'none' && range === undefined) {
+    throw refuse("--record-key-range is required when --key-distribution is 'range' or 'random'.");
+  }
+  if (distribution === 'none' && range !== undefined) {
+    throw refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+  }
+  return keys(distribution, range ?? 1, randomNumbers((integer(given, 'random-seed') ?? 0) + 1));
+}

@@ -1,0 +1,93 @@
+/** The command line of `kafka-reassign-partitions.sh`. */
+import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
+import { OptionError, type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
+import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';
+
+const actions = ['generate', 'execute', 'verify', 'cancel', 'list'] as const;
+export type ReassignmentAction = (typeof actions)[number];
+
+export const program: OptionProgram = {
+  summary: 'Move partitions to other brokers or log directories.',
+  options: [
+    bootstrapServer,
+    { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, in place of brokers.' },
+    commandConfig,
+    { name: 'generate', help: 'Propose a plan that spreads the partitions of topics over brokers. Nothing is moved.' },
+    { name: 'execute', help: 'Begin to move partitions as a plan says.' },
+    { name: 'verify', help: 'Show how far the moves of a plan are, and end the throttles once all are complete.' },
+    { name: 'cancel', help: 'End the moves of a plan that are under way.' },
+    { name: 'list', help: 'List the partitions that are being moved.' },
+    {
+      name: 'reassignment-json-file',
+      value: 'file',
+      help: 'The plan: {"partitions": [{"topic": "foo", "partition": 1, "replicas": [1,2,3], "log_dirs": ["any","any","/dir"]}], "version": 1}; log_dirs may be left out.',
+    },
+    {
+      name: 'topics-to-move-json-file',
+      value: 'file',
+      help: 'With --generate: {"topics": [{"topic": "foo"},{"topic": "bar"}], "version": 1}',
+    },
+    { name: 'broker-list', value: 'ids', help: 'With --generate: the brokers to use, as 0,1,2.' },
+    { name: 'disable-rack-aware', help: 'With --generate: do not look at the racks of brokers.' },
+    {
+      name: 'throttle',
+      value: 'bytes',
+      help: 'With --execute: what the moves between brokers may take on each broker, in bytes a second.',
+    },
+    {
+      name: 'replica-alter-log-dirs-throttle',
+      value: 'bytes',
+      help: 'With --execute: the same for moves between log directories of a broker.',
+    },
+    {
+      name: 'timeout',
+      value: 'ms',
+      help: 'How long to wait until moves between log directories begin, 10000 otherwise.',
+    },
+    {
+      name: 'additional',
+      help: 'With --execute: go on while other partitions are being moved; also changes throttles.',
+    },
+    { name: 'disallow-replication-factor-change', help: 'With --execute: refuse a plan with more or fewer replicas.' },
+    { name: 'preserve-throttles', help: 'With --verify and --cancel: leave the throttles.' },
+  ],
+};
+
+const needed: Readonly<Record<ReassignmentAction, readonly string[]>> = {
+  generate: ['topics-to-move-json-file', 'broker-list'],
+  execute: ['reassignment-json-file'],
+  verify: ['reassignment-json-file'],
+  cancel: ['reassignment-json-file'],
+  list: [],
+};
+
+const allowed: Readonly<Record<ReassignmentAction, readonly string[]>> = {
+  generate: ['disable-rack-aware'],
+  execute: [
+    'additional',
+    'throttle',
+    'replica-alter-log-dirs-throttle',
+    'timeout',
+    'disallow-replication-factor-change',
+  ],
+  verify: ['preserve-throttles'],
+  cancel: ['preserve-throttles', 'timeout'],
+  list: [],
+};
+
+const always = ['bootstrap-server', 'bootstrap-controller', 'command-config'];
+
+/** Throws OptionError for options that do not go together. */
+export function checkOptions(given: ParsedOptions): ReassignmentAction {
+  const action = requireOneAction(given, actions);
+  const servers = ['bootstrap-server', 'bootstrap-controller'].filter((name) => given.has(name));
+  if (servers.length === 0) throw new OptionError('Please specify either --bootstrap-server or --bootstrap-controller');
+  if (servers.length === 2) {
+    throw new OptionError("Please don't specify both --bootstrap-server and --bootstrap-controller");
+  }
+  requireOptions(given, ...needed[action]);
+  const known = new Set([action, ...always, ...needed[action], ...allowed[action]]);
+  const other = given.order.find((name) => !known.has(name));
+  if (other !== undefined) throw new OptionError(`Option "[${other}]" can't be used with action "[${action}]"`);
+  return action;
+}

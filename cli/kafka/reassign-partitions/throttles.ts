@@ -1,0 +1,104 @@
+/** Throttles of moves (KIP-73, KIP-113): rates on brokers, and the replicas that they hold for on topics. */
+import { alterConfigs } from '../../../client/alter-configs.ts';
+import { partitionName } from '../../../client/ask-leaders.ts';
+import type { Client } from '../../../client/client.ts';
+import type { TopicPartition } from '../../../client/cluster.ts';
+import { resourceType } from '../../../client/describe-configs.ts';
+import type { OngoingReassignment } from '../../../client/reassignments.ts';
+import { throttledLists, throttledRates } from '../../kit/throttle-configs.ts';
+import { replicasOf } from './directories.ts';
+import type { PlacedPartition } from './plan.ts';
+
+const directoryRate = 'replica.alter.log.dirs.io.max.bytes.per.second';
+
+/** The brokers that a partition is read from while it moves, and those that it is copied to. */
+interface Move extends TopicPartition {
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+}
+
+/** What is being moved, and what a plan adds to it. */
+function allMoves(
+  ongoing: ReadonlyMap<string, OngoingReassignment>,
+  plan: readonly PlacedPartition[],
+  current: readonly PlacedPartition[],
+): Move[] {
+  const moves = new Map<string, Move>();
+  for (const [name, { topic, partition, replicas, adding }] of ongoing) {
+    moves.set(name, { topic, partition, from: replicas.filter((id) => !adding.includes(id)), to: adding });
+  }
+  for (const [index, { topic, partition, replicas }] of plan.entries()) {
+    const name = partitionName({ topic, partition });
+    const from = moves.get(name)?.from ?? current[index]!.replicas;
+    moves.set(name, { topic, partition, from, to: replicas.filter((id) => !from.includes(id)) });
+  }
+  return [...moves.values()];
+}
+
+/**
+ * Bounds what moves between brokers may take. Throws KafkaError.
+ *
+ * @param current where the partitions of the plan are, in its order.
+ */
+export async function throttleMoves(
+  client: Client,
+  ongoing: ReadonlyMap<string, OngoingReassignment>,
+  plan: readonly PlacedPartition[],
+  current: readonly PlacedPartition[],
+  bytesPerSecond: number,
+): Promise<void> {
+  const moves = allMoves(ongoing, plan, current);
+  for (const [topic, own] of Map.groupBy(moves, (move) => move.topic)) {
+    const set = new Map([
+      [throttledLists.from, replicaList(own.map(({ partition, from }) => ({ topic, partition, replicas: from })))],
+      [throttledLists.to, replicaList(own.map(({ partition, to }) => ({ topic, partition, replicas: to })))],
+    ]);
+    await alterConfigs(client, { type: resourceType.topic, name: topic }, { set });
+  }
+  const set = new Map(throttledRates.map((rate) => [rate, String(bytesPerSecond)]));
+  await alterBrokers(client, new Set(moves.flatMap(({ from, to }) => [...from, ...to])), { set });
+}
+
+/** `0:1,0:2,1:1`: partitions with their brokers. */
+function replicaList(partitions: Parameters<typeof replicasOf>[0]): string {
+  const replicas = replicasOf(partitions).sort((a, b) => a.partition - b.partition || a.broker - b.broker);
+  return replicas.map(({ partition, broker }) => `${partition}:${broker}`).join(',');
+}
+
+/** Bounds what moves between log directories may take. Throws KafkaError. */
+export async function throttleDirectories(
+  client: Client,
+  brokers: Iterable<number>,
+  bytesPerSecond: number,
+): Promise<void> {
+  await alterBrokers(client, brokers, { set: new Map([[directoryRate, String(bytesPerSecond)]]) });
+}
+
+/** Ends all throttles on the brokers that are up, on those of the plan, and on its topics. Throws KafkaError. */
+export async function endThrottles(
+  client: Client,
+  plan: readonly PlacedPartition[],
+  say: (line: string) => void,
+): Promise<void> {
+  const brokers = new Set([...(await client.admin.nodes()), ...plan.flatMap(({ replicas }) => replicas)]);
+  const ids = [...brokers].sort((a, b) => a - b);
+  say(`Clearing broker-level throttles on broker${ids.length === 1 ? '' : 's'} ${ids.join(',')}`);
+  await alterBrokers(client, ids, { remove: [...throttledRates, directoryRate] });
+  const topics = [...new Set(plan.map(({ topic }) => topic))];
+  say(`Clearing topic-level throttles on topic${topics.length === 1 ? '' : 's'} ${topics.join(',')}`);
+  for (const name of topics) {
+    await alterConfigs(
+      client,
+      { type: resourceType.topic, name },
+      { remove: [throttledLists.from, throttledLists.to] },
+    );
+  }
+}
+
+async function alterBrokers(
+  client: Client,
+  brokers: Iterable<number>,
+  changes: Parameters<typeof alterConfigs>[2],
+): Promise<void> {
+  for (const id of brokers) await alterConfigs(client, { type: resourceType.broker, name: String(id) }, changes);
+}

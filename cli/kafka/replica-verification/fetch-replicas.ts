@@ -1,0 +1,56 @@
+import type { Client } from '../../../client/client.ts';
+import { NoAnswer, refuseError } from '../../../client/errors.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { FetchedReplica, PartitionReplicas } from './partition-replicas.ts';
+
+/** In place of a replica's id: such a reader may ask any replica, and counts as none. */
+const debuggingReplica = -2;
+
+export interface ReplicaFetchSettings {
+  readonly maxWaitMs: number;
+  /** For each partition. */
+  readonly maxBytes: number;
+}
+
+/** What the replicas on a broker have, by partition. Nothing from a broker that does not answer. Throws KafkaError. */
+export async function fetchReplicas(
+  client: Client,
+  node: number,
+  partitions: readonly PartitionReplicas[],
+  { maxWaitMs, maxBytes }: ReplicaFetchSettings,
+): Promise<ReadonlyMap<PartitionReplicas, FetchedReplica>> {
+  const request = {
+    replicaState: { replicaId: debuggingReplica },
+    maxWaitMs,
+    minBytes: 1,
+    topics: [...Map.groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, own]) => ({
+      topic: own[0]!.topic,
+      topicId,
+      partitions: own.map(({ partition, offset }) => ({
+        partition,
+        fetchOffset: BigInt(offset),
+        logStartOffset: 0n,
+        partitionMaxBytes: maxBytes,
+      })),
+    })),
+  };
+  const timeoutMs = maxWaitMs + 30_000;
+  const answer = await client.call(apiKey.Fetch, request, { node, timeoutMs }).catch((error: unknown) => {
+    if (error instanceof NoAnswer) return null;
+    throw error;
+  });
+  const found = new Map<PartitionReplicas, FetchedReplica>();
+  if (answer === null) return found;
+  refuseError(answer.errorCode, `broker ${node}`);
+  for (const { topic, topicId, partitions: answered } of answer.responses) {
+    for (const { partitionIndex, errorCode, highWatermark, records } of answered) {
+      const asked = partitions.find(
+        (each) => each.partition === partitionIndex && (each.topicId === topicId || each.topic === topic),
+      );
+      if (asked === undefined) continue;
+      refuseError(errorCode, `replica ${node} of partition ${asked.name} at offset ${asked.offset}`);
+      found.set(asked, { replica: node, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
+    }
+  }
+  return found;
+}

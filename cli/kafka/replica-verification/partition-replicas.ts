@@ -1,0 +1,77 @@
+import { batchCrc, batchLastOffset } from '../../../engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
+
+/** What one replica answered. */
+export interface FetchedReplica {
+  readonly replica: number;
+  readonly highWatermark: number;
+  readonly records: Uint8Array;
+}
+
+/** The replicas of a partition have other offsets: no comparison can go on from there. */
+export class OffsetMismatch extends Error {
+  override readonly name = 'OffsetMismatch';
+}
+
+/** A partition whose replicas are compared, batch by batch, up to their high watermarks. */
+export class PartitionReplicas {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly replicas: readonly number[];
+  /** Before it all replicas had the same. */
+  offset: number;
+  /** How far the partition's end was from there. */
+  lag = 0;
+
+  constructor(place: Pick<PartitionReplicas, 'topic' | 'topicId' | 'partition' | 'replicas' | 'offset'>) {
+    this.topic = place.topic;
+    this.topicId = place.topicId;
+    this.partition = place.partition;
+    this.replicas = place.replicas;
+    this.offset = place.offset;
+  }
+
+  get name(): string {
+    return `${this.topic}-${this.partition}`;
+  }
+
+  /**
+   * Moves `offset` behind what all replicas have, and answers the batches that differ. With the answers of only some
+   * replicas there is nothing to compare yet. Throws OffsetMismatch.
+   */
+  compare(answers: readonly FetchedReplica[]): string[] {
+    const [first, ...others] = answers;
+    if (first === undefined) return [];
+    const differences: string[] = [];
+    if (answers.length === this.replicas.length) {
+      const walk = new BatchWalk(first.records);
+      const otherWalks = others.map((other) => ({ other, walk: new BatchWalk(other.records) }));
+      while (isCommitted(walk, first) && otherWalks.every(({ other, walk: each }) => isCommitted(each, other))) {
+        const last = batchLastOffset(first.records, walk.at);
+        const crc = batchCrc(first.records, walk.at);
+        for (const { other, walk: each } of otherWalks) {
+          const otherLast = batchLastOffset(other.records, each.at);
+          if (otherLast !== last) {
+            throw new OffsetMismatch(
+              `partition ${this.name}: replica ${first.replica}'s offset ${last} doesn't match replica ${other.replica}'s offset ${otherLast}`,
+            );
+          }
+          const otherCrc = batchCrc(other.records, each.at);
+          if (otherCrc === crc) continue;
+          differences.push(
+            `partition ${this.name} has unmatched checksum at offset ${last}; replica ${first.replica}'s checksum ${crc}; replica ${other.replica}'s checksum ${otherCrc}`,
+          );
+        }
+        this.offset = last + 1;
+      }
+    }
+    this.lag = Math.max(...answers.map(({ highWatermark }) => highWatermark)) - this.offset;
+    return differences;
+  }
+}
+
+/** Goes to the next batch, if the replica knows that it is committed. */
+function isCommitted(walk: BatchWalk, { records, highWatermark }: FetchedReplica): boolean {
+  return walk.next() && batchLastOffset(records, walk.at) < highWatermark;
+}

@@ -1,0 +1,31 @@
+import type { DescribedGroup } from '#engine/protocol/generated/streams-group-describe-response.js';
+import type { Client } from '../../../client/client.ts';
+import { KafkaError } from '../../../client/errors.ts';
+import { internalTopicsOf } from '../../../client/streams-groups.ts';
+import type { Output } from '../../kit/say.ts';
+
+const internalEnding =
+  /-(changelog|repartition|subscription-(registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$/;
+
+/** The internal topics that have the names which Kafka Streams gives them. Others may belong to somebody else. */
+export function deletableTopics(group: DescribedGroup, { say }: Output): string[] {
+  return [...internalTopicsOf(group)].filter((topic) => {
+    if (topic.startsWith(`${group.groupId}-`) && internalEnding.test(topic)) return true;
+    say(
+      `\nError: The internal topic '${topic}' is not inferred as internal and thus will not be deleted with the group '${group.groupId}'.`,
+    );
+    return false;
+  });
+}
+
+/** Returns the topics that could not be deleted, with their errors. */
+export async function deleteTopics(client: Client, topics: readonly string[]): Promise<Map<string, KafkaError>> {
+  const failures = new Map<string, KafkaError>();
+  for (const topic of topics) {
+    await client.admin.deleteTopic(topic).catch((error: unknown) => {
+      if (!(error instanceof KafkaError)) throw error;
+      failures.set(topic, error);
+    });
+  }
+  return failures;
+}

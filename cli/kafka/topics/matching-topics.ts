@@ -1,0 +1,35 @@
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
+import type { Client } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { namePattern } from '../../kit/name-pattern.ts';
+import type { ParsedOptions } from '../../kit/option-parser.ts';
+
+type Topic = MetadataResponseTopic & { readonly name: string };
+
+/**
+ * By name: the topics that `--topic` names, or all. Throws CommandError if it names none, unless `--if-exists` is given or
+ * the command only lists.
+ */
+export async function matchingTopics(client: Client, options: ParsedOptions): Promise<Topic[]> {
+  const asked = options.value('topic');
+  const pattern = asked === undefined ? null : namePattern(asked);
+  const answer = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
+  refuseError(answer.errorCode, 'Metadata');
+  const skipsInternal = options.has('exclude-internal');
+  const matching = answer.topics.filter((topic): topic is Topic => {
+    const { name, isInternal } = topic;
+    return name !== null && !(skipsInternal && isInternal) && (pattern?.test(name) ?? true);
+  });
+  if (
+    asked !== undefined &&
+    asked !== '' &&
+    matching.length === 0 &&
+    !options.has('if-exists') &&
+    !options.has('list')
+  ) {
+    throw new CommandError(`Topic '${asked}' does not exist as expected`);
+  }
+  return matching.sort((a, b) => (a.name < b.name ? -1 : 1));
+}

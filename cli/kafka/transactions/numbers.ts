@@ -1,0 +1,26 @@
+import type { Arguments } from '../../kit/argument-parser.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** Java's types, by their bits. */
+const bits = { Short: 16, Integer: 32, Long: 64 } as const;
+
+/** Throws CommandError for what is no whole number of that type. */
+export function longArgument(given: Arguments, name: string, type: keyof typeof bits = 'Long'): bigint | undefined {
+  const text = given.value(name);
+  if (text === undefined) return undefined;
+  if (/^[+-]?\d{1,20}$/.test(text)) {
+    const value = BigInt(text.replace('+', ''));
+    if (BigInt.asIntN(bits[type], value) === value) return value;
+  }
+  throw new CommandError(`kafka-transactions.sh: error: argument --${name}: could not convert '${text}' to ${type}`);
+}
+
+/** Throws CommandError. */
+export function integerArgument(
+  given: Arguments,
+  name: string,
+  type: 'Short' | 'Integer' = 'Integer',
+): number | undefined {
+  const value = longArgument(given, name, type);
+  return value === undefined ? undefined : Number(value);
+}

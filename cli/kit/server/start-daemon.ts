@@ -1,0 +1,86 @@
+/** Starts a node in the background, so that it keeps running when the terminal is closed. */
+import { spawn } from 'node:child_process';
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, statSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PropertiesError, parseOverride } from '#engine/metadata/config/properties.ts';
+import { CommandError, UsageError } from '../command-error.ts';
+import { installation, workFolder } from '../installation.ts';
+import { readBrokerConfig } from '../properties-file.ts';
+
+const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
+/** A node that cannot start says why and ends. One that has said something and still runs after this time is well. */
+const watchMs = 1000;
+/** A node may have nothing to say for long, while it waits for others. */
+const silentMs = 5000;
+const lookAgainMs = 50;
+/** The part of the log's end in which the last line is searched for. */
+const lastBytes = 64 * 1024;
+
+/** Takes the arguments of `kafka-server-start.sh`. Throws CommandError. */
+export async function startDaemon([file, ...rest]: readonly string[]): Promise<void> {
+  if (file === undefined || file.startsWith('-')) throw new UsageError(usage, 'a properties file comes first');
+  const { nodeId } = readBrokerConfig(file, overridesOf(rest));
+  const logDirectory = resolve(process.env.LOG_DIR || join(workFolder(), 'logs'));
+  mkdirSync(logDirectory, { recursive: true });
+  const log = join(logDirectory, 'kafkaServer.out');
+  const output = openSync(log, 'a');
+  const sizeBefore = fstatSync(output).size;
+  const child = spawn(process.execPath, [join(installation, 'bin/millrace.js'), resolve(file), ...rest], {
+    detached: true,
+    stdio: ['ignore', output, output],
+  });
+  closeSync(output);
+  const ended = new Promise<number>((done, failed) => {
+    child.once('error', failed);
+    child.once('exit', (code) => done(code ?? 1));
+  });
+  const code = await Promise.race([ended, isWell(log, sizeBefore)]);
+  if (code !== null) {
+    throw new CommandError(`${lastLineOf(log)}\nThe node ended with status ${code}; see ${log}`);
+  }
+  writeFileSync(join(logDirectory, `kafkaServer-${nodeId}.pid`), `${child.pid}\n`);
+  child.unref();
+}
+
+/** Resolves when the node is taken for well. It keeps no process running. */
+async function isWell(log: string, sizeBefore: number): Promise<null> {
+  const endMs = performance.now() + silentMs;
+  while (statSync(log).size === sizeBefore && performance.now() < endMs) await pause(lookAgainMs);
+  await pause(watchMs);
+  return null;
+}
+
+const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
+
+/** The log only grows, and may be larger than memory. */
+function lastLineOf(path: string): string {
+  const file = openSync(path, 'r');
+  try {
+    const { size } = fstatSync(file);
+    const bytes = Buffer.alloc(Math.min(size, lastBytes));
+    const read = readSync(file, bytes, 0, bytes.length, size - bytes.length);
+    return bytes.toString('utf8', 0, read).trimEnd().split('\n').at(-1)!;
+  } finally {
+    closeSync(file);
+  }
+}
+
+function overridesOf(words: readonly string[]): [string, string][] {
+  const overrides: [string, string][] = [];
+  for (let index = 0; index < words.length; index += 2) {
+    const pair = words[index + 1];
+    if (words[index] !== '--override' || pair === undefined) throw new UsageError(usage, `unexpected ${words[index]}`);
+    overrides.push(readOverride(pair));
+  }
+  return overrides;
+}
+
+function readOverride(pair: string): [string, string] {
+  try {
+    return parseOverride(pair);
+  } catch (error) {
+    if (error instanceof PropertiesError) throw new UsageError(usage, error.message);
+    throw error;
+  }
+}

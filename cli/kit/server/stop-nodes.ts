@@ -1,0 +1,29 @@
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { CommandError } from '../command-error.ts';
+import { installation } from '../installation.ts';
+import { readPropertiesIfThere } from '../properties-file.ts';
+import {
+  listProcesses,
+  nodesAmong,
+  type RunningNode,
+  readSignal,
+  selectNodes,
+  signalNodes,
+  type Wanted,
+} from './running-nodes.ts';
+
+/** The nodes of this installation. */
+export function runningNodes(): RunningNode[] {
+  return nodesAmong(listProcesses(), realpathSync(join(installation, 'bin/millrace.js')), readPropertiesIfThere);
+}
+
+/** Sends SIGTERM (or the signal in SIGNAL) to nodes of this installation. Throws CommandError. */
+export function stopNodes(wanted: Wanted): void {
+  const found = selectNodes(runningNodes(), wanted);
+  if (found.length === 0) throw new CommandError('No kafka server to stop');
+  const failures = signalNodes(found, readSignal(process.env.SIGNAL || 'TERM'), (pid, signal) => {
+    process.kill(pid, signal);
+  });
+  if (failures.length > 0) throw new CommandError(failures.join('\n'));
+}

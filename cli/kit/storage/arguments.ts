@@ -1,0 +1,101 @@
+/** The command line of `kafka-storage.sh`. */
+import { type Argument, type Program, parseProgram } from '../argument-parser.ts';
+
+export type CommandName = 'info' | 'format' | 'version-mapping' | 'feature-dependencies' | 'random-uuid';
+
+export interface StorageArguments {
+  readonly command: CommandName;
+  readonly config: string;
+  readonly clusterId: string;
+  readonly scram: readonly string[];
+  readonly ignoreFormatted: boolean;
+  readonly release: string | undefined;
+  readonly features: readonly string[];
+  readonly standalone: boolean;
+  readonly noInitialControllers: boolean;
+  readonly initialControllers: string | undefined;
+}
+
+const config: Argument = {
+  name: 'config',
+  short: 'c',
+  value: 'CONFIG',
+  required: true,
+  help: 'The properties file of the node.',
+};
+const release: Argument = {
+  name: 'release-version',
+  short: 'r',
+  value: 'RELEASE_VERSION',
+  help: 'A release (4.4) or one of its levels (4.4-IV2); the lowest is 3.3-IV3, the default 4.4-IV2.',
+};
+
+const feature: Argument = {
+  name: 'feature',
+  short: 'f',
+  value: 'FEATURE',
+  multiple: true,
+  help: 'A feature and its level, as feature=level; may be given several times.',
+};
+
+const program: Program<CommandName> = {
+  name: 'kafka-storage',
+  summary: 'Prepares the log directories of a node.',
+  commands: {
+    info: { summary: 'What the log directories of a node hold.', arguments: [config] },
+    format: {
+      summary: 'Format the log directories of a node.',
+      arguments: [
+        config,
+        { name: 'cluster-id', short: 't', value: 'CLUSTER_ID', required: true, help: 'The id of the cluster.' },
+        {
+          name: 'add-scram',
+          short: 'S',
+          value: 'ADD_SCRAM',
+          multiple: true,
+          help: 'A user, as SCRAM-SHA-256=[name=alice,password=secret] (or SCRAM-SHA-512); may be given several times.',
+        },
+        { name: 'ignore-formatted', short: 'g', help: 'Pass over directories that are formatted already.' },
+        release,
+        feature,
+        { name: 'standalone', short: 's', help: 'The quorum begins with this node as its only voter.' },
+        {
+          name: 'no-initial-controllers',
+          short: 'N',
+          help: 'The node is formatted without saying who the voters are; it joins a cluster that has them.',
+        },
+        {
+          name: 'initial-controllers',
+          short: 'I',
+          value: 'INITIAL_CONTROLLERS',
+          help: 'The voters that the quorum begins with, as id@host:port:directory separated by commas; the same on all nodes.',
+        },
+      ],
+      exclusive: [{ names: ['standalone', 'no-initial-controllers', 'initial-controllers'] }],
+    },
+    'version-mapping': { summary: 'The feature levels that a new cluster of a release has.', arguments: [release] },
+    'feature-dependencies': {
+      summary: 'What a level of a feature depends on.',
+      arguments: [{ ...feature, required: true }],
+    },
+    'random-uuid': { summary: 'Print a random uuid.', arguments: [] },
+  },
+};
+
+/** Throws UsageError and TextRequested. */
+export function parseStorageArguments(parameters: readonly string[]): StorageArguments {
+  const parsed = parseProgram(program, parameters);
+  const { command, arguments: given } = parsed;
+  return {
+    command,
+    config: given.value('config') ?? '',
+    clusterId: given.value('cluster-id') ?? '',
+    scram: given.values('add-scram'),
+    ignoreFormatted: given.has('ignore-formatted'),
+    release: given.value('release-version'),
+    features: given.values('feature'),
+    standalone: given.has('standalone'),
+    noInitialControllers: given.has('no-initial-controllers'),
+    initialControllers: given.value('initial-controllers'),
+  };
+}

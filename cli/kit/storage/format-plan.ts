@@ -1,0 +1,63 @@
+/** Decides what `kafka-storage.sh format` must do, from the configuration and the flags alone. */
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import type { QuorumFormat } from '#engine/quorum/kraft-storage.ts';
+import { CommandError } from '../command-error.ts';
+import type { StorageArguments } from './arguments.ts';
+import { type FirstLevels, firstLevels, parseFeatureLevel } from './feature-levels.ts';
+import { type FirstUser, parseFirstUser } from './first-users.ts';
+import { parseInitialControllers } from './initial-controllers.ts';
+
+export interface FormatPlan {
+  readonly clusterId: string;
+  readonly quorum: QuorumFormat;
+  readonly levels: FirstLevels;
+  readonly users: readonly FirstUser[];
+}
+
+/** 3.5-IV2 */
+const scramSince = 11;
+
+/** Throws CommandError. */
+export function planFormat(config: BrokerConfig, args: StorageArguments): FormatPlan {
+  const users = args.scram.map(parseFirstUser);
+  const features = args.features.map(parseFeatureLevel);
+  const quorum = planQuorum(config, args);
+  const saysHow = args.standalone || args.noInitialControllers || args.initialControllers !== undefined;
+  const isDynamic = config.voters.length === 0 && saysHow;
+  const levels = firstLevels({ release: args.release, features, isDynamic });
+  if (users.length > 0 && levels.metadataVersion < scramSince) {
+    throw new CommandError('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+  }
+  return { clusterId: args.clusterId, quorum, levels, users };
+}
+
+function planQuorum(config: BrokerConfig, args: StorageArguments): QuorumFormat {
+  const listener = config.controllerListenerNames[0];
+  const voters =
+    args.initialControllers === undefined ? null : parseInitialControllers(args.initialControllers, listener);
+  if (args.standalone && !config.isController) {
+    throw new CommandError('You can only use --standalone on a controller.');
+  }
+  if (config.voters.length > 0 && (args.standalone || voters !== null)) {
+    throw new CommandError(
+      'You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. ' +
+        'If you want to use dynamic quorum, please remove controller.quorum.voters and specify ' +
+        'controller.quorum.bootstrap.servers instead.',
+    );
+  }
+  if (voters !== null) return { kind: 'initial-controllers', voters };
+  if (args.standalone) {
+    const { host, port } = config.advertisedControllerListeners[0];
+    const endpoints = [{ name: listener, host: host === '' ? 'localhost' : host, port }];
+    return { kind: 'standalone', endpoints };
+  }
+  if (config.isController && config.voters.length === 0 && !args.noInitialControllers) {
+    throw new CommandError(
+      'Because controller.quorum.voters is not set on this controller, you must specify one of the following: ' +
+        '--standalone, --initial-controllers, or --no-initial-controllers.\n' +
+        // Ours: who takes the first offer for a node of a cluster that exists gets a new, empty one.
+        'Hint: a node that joins an existing cluster needs --no-initial-controllers.',
+    );
+  }
+  return { kind: 'configured' };
+}

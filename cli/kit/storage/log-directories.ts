@@ -1,0 +1,52 @@
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Disk } from '#engine/base/disk.ts';
+import { DiskError } from '#engine/base/disk.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
+import { DirectoryState } from '#engine/io/disk/directory-state.ts';
+import { RealDisk } from '#engine/io/disk/real-disk.ts';
+import { createLogger } from '#engine/io/logger.ts';
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { KraftStorageError, readMetaProperties } from '#engine/quorum/kraft-storage.ts';
+import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
+import { CommandError } from '../command-error.ts';
+
+/** Only a few small files of each directory are read or written, one at a time. */
+const openFiles = 8;
+
+/** log.dirs and metadata.log.dir as absolute paths, sorted, each once. */
+export function logDirectoryPaths(config: BrokerConfig): string[] {
+  return [...new Set([...config.logDirs, config.metadataLogDir].map((path) => resolve(path)))].sort();
+}
+
+/** Opens the directory as a Disk. Its errors are thrown, and not logged as well. */
+export function openDirectory(root: string): Disk {
+  return new RealDisk({
+    root,
+    clock: systemClock,
+    logger: createLogger({ thread: 'kafka-storage', level: 'silent' }),
+    state: new DirectoryState(),
+    descriptors: new DescriptorCache(openFiles),
+  });
+}
+
+/** Creates the directory if it does not exist. Throws CommandError. */
+export function makeDirectory(path: string): void {
+  try {
+    mkdirSync(path, { recursive: true });
+  } catch (error) {
+    throw new CommandError(`Cannot make the log directory ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** Null for a directory that is not formatted. Throws CommandError if that cannot be found out. */
+export async function metaPropertiesOf(disk: Disk): Promise<MetaProperties | null> {
+  try {
+    return await readMetaProperties(disk);
+  } catch (error) {
+    if (error instanceof KraftStorageError) throw new CommandError(error.message);
+    if (error instanceof DiskError) throw new CommandError(`I/O error in ${disk.root}: ${error.message}`);
+    throw error;
+  }
+}

@@ -1,0 +1,258 @@
+/** Brings the copy of one partition up to an end. */
+import { randomBytes } from 'node:crypto';
+import { StoreError } from '../../../engine/base/object-store.ts';
+import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { LeaderEpochs } from '../../../engine/log/leader-epochs.ts';
+import { decodeProducerSnapshot } from '../../../engine/log/producer-snapshot.ts';
+import { ProducerState } from '../../../engine/log/producer-state.ts';
+import * as view from '../../../engine/protocol/records/batch-view.ts';
+import { StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
+import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
+import { checksum } from '../../../native-bindings/checksum.ts';
+import type { TopicCut } from './cut.ts';
+import type { Turns } from './in-parallel.ts';
+import type { PartitionEntry, SegmentEntry } from './manifest.ts';
+import { storedSegment } from './place.ts';
+import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './reuse.ts';
+import { SegmentBuilder } from './segment-builder.ts';
+import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+
+/** Indexes have offsets in 32 bits, relative to the segment's start. */
+const mostOffsetsInSegment = 0x7fff_ffff;
+const mostProducers = 1_000_000;
+/** The default of `producer.id.expiration.ms`. */
+const producerExpirationMs = 86_400_000;
+
+/** A segment in tiered storage that the store can copy by itself. */
+export interface TieredSegment {
+  readonly entry: SegmentEntry;
+  /** False: it is gone, and its records must come from the broker. */
+  copy(): Promise<boolean>;
+}
+
+export interface Copying extends Reading {
+  readonly store: SegmentStore;
+  readonly segmentBytes: number;
+  /** For reading records, which takes memory. */
+  readonly turns: Turns;
+  /** Whether all objects of a segment of an earlier backup are there. */
+  exists(segment: SegmentEntry): boolean;
+  added(segment: SegmentEntry): void;
+  sawProducer(id: bigint): void;
+}
+
+export interface CopiedPartition {
+  readonly entry: PartitionEntry;
+  /**
+   * `cut`: the log was cut, and the copy stops short. `compacted`: compaction may have removed records in favour of
+   * newer ones beyond the end. Both need another round.
+   */
+  readonly doubt: 'cut' | 'compacted' | null;
+}
+
+export class PartitionCopy {
+  private readonly copying: Copying;
+  private readonly topic: TopicCut['topic'];
+  private readonly partition: number;
+  private readonly now: Present;
+  private readonly log: StoredLog;
+  private readonly producers = new ProducerState(mostProducers);
+  /** Of `segments`. */
+  private readonly epochs = new LeaderEpochs();
+  private segments: SegmentEntry[] = [];
+  private startOffset: number;
+  /** Everything below is in `segments` or in `builder`. */
+  private nextOffset: number;
+  private builder: SegmentBuilder | null = null;
+  /** One segment is written while the next is read. */
+  private upload: Promise<unknown> = Promise.resolve();
+  private hasGaps = false;
+
+  constructor(copying: Copying, topic: TopicCut['topic'], partition: number, now: Present) {
+    this.copying = copying;
+    this.topic = topic;
+    this.partition = partition;
+    this.now = now;
+    this.log = new StoredLog(copying, topic, partition);
+    this.startOffset = this.nextOffset = Math.min(now.startOffset, now.endOffset);
+  }
+
+  /** `tiered` is sorted by start offset. Throws TopicGone. */
+  async run(earlier: Earlier | undefined, tiered: readonly TieredSegment[]): Promise<CopiedPartition> {
+    const { now, partition } = this;
+    const { leaderEpoch } = this.topic.partitions[partition]!;
+    const before = earlier === undefined || needsNewBase(earlier.entry, now) ? null : earlier.entry;
+    if (before !== null) {
+      this.segments = reusable(before, now, this.copying.exists);
+      if (leaderEpoch !== before.leaderEpoch) await this.dropDiverged();
+      if (this.segments.at(-1) === before.segments.at(-1) && before.endOffset === now.endOffset && this.segments[0]) {
+        const startOffset = Math.max(this.startOffset, this.segments[0].startOffset);
+        return { entry: { ...before, startOffset, leaderEpoch, segments: this.segments }, doubt: null };
+      }
+      while (this.segments.length > 0 && !(await this.goOnAfter(this.segments.at(-1)!))) this.segments.pop();
+    }
+    for (const each of this.segments) this.noteEpochs(each);
+    const base = this.segments.length > 0 ? before!.base : null;
+    const isWhole = await this.copyAll(tiered);
+    // A tombstone or marker may have come and gone unseen, and the older segments still have what it removed. The
+    // topic's present configuration does not tell: it may have been changed and changed back since the last backup.
+    if (
+      base !== null &&
+      this.hasGaps &&
+      (!earlier!.isOwn || Date.now() - earlier!.takenAtMs >= now.deleteRetentionMs)
+    ) {
+      return new PartitionCopy(this.copying, this.topic, partition, now).run(undefined, tiered);
+    }
+    const { segments } = this;
+    const entry: PartitionEntry = {
+      partition,
+      startOffset: Math.max(this.startOffset, segments[0]?.startOffset ?? 0),
+      endOffset: this.nextOffset,
+      leaderEpoch: Math.max(leaderEpoch, segments.at(-1)?.leaderEpochs.at(-1)?.epoch ?? -1),
+      segments,
+      openTransactions: this.producers.openTransactions.map(({ producerId, firstOffset }) => {
+        return {
+          producerId: String(producerId),
+          producerEpoch: this.producers.entryOf(producerId)!.epoch,
+          firstOffset,
+        };
+      }),
+      base: base ?? { takenAtMs: now.takenAtMs, sizeBytes: sizeOf(segments) },
+    };
+    const isOvertaken = now.isCompacted && this.hasGaps && this.log.highWatermark > now.endOffset;
+    return { entry, doubt: isWhole ? (isOvertaken ? 'compacted' : null) : 'cut' };
+  }
+
+  /** False: the log was cut meanwhile. */
+  private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
+    const endTurn = await this.copying.turns.take();
+    try {
+      for (const each of tiered) {
+        const { startOffset, endOffset } = each.entry;
+        if (endOffset < this.nextOffset || endOffset >= this.now.endOffset) continue;
+        await this.fetchUpTo(startOffset);
+        await this.takeTiered(each);
+      }
+      await this.fetchUpTo(this.now.endOffset);
+      return true;
+    } catch (error) {
+      if (!(error instanceof LogCut)) throw error;
+      await this.closeSegment();
+      return false;
+    } finally {
+      // Writing a small segment is mostly waiting, and the next partition can be read meanwhile.
+      if ((this.segments.at(-1)?.sizeBytes ?? 0) < this.now.smallBytes) endTurn();
+      await this.upload.finally(endTurn);
+    }
+  }
+
+  /** Drops the segments whose records an unclean election has replaced. */
+  private async dropDiverged(): Promise<void> {
+    while (this.segments.length > 0 && !(await this.agrees(this.segments.at(-1)!))) this.segments.pop();
+  }
+
+  private agrees({ leaderEpochs, endOffset }: SegmentEntry): Promise<boolean> {
+    return this.log.agrees(leaderEpochs.at(-1)!.epoch, endOffset + 1);
+  }
+
+  /** Takes the producers at the end of a segment. False: its snapshot is lost or damaged. */
+  private async goOnAfter(segment: SegmentEntry): Promise<boolean> {
+    const { store, signal } = this.copying;
+    const stored = storedSegment(this.topic, this.partition, segment);
+    const bytes = await store.fetchIndex(stored, 'producerSnapshot', signal).catch((error: unknown) => {
+      if (error instanceof StoreError && (error.reason === 'missing' || error.reason === 'damaged')) return null;
+      throw error;
+    });
+    const producers = bytes === null ? null : decodeProducerSnapshot(bytes, checksum);
+    if (producers === null) return false;
+    this.nextOffset = segment.endOffset + 1;
+    this.producers.load(producers, this.nextOffset);
+    this.noteProducers();
+    return true;
+  }
+
+  private async takeTiered({ entry, copy }: TieredSegment): Promise<void> {
+    const hasNext = entry.startOffset <= this.nextOffset && this.nextOffset <= entry.endOffset;
+    const fits = entry.startOffset === this.nextOffset || (hasNext && this.segments.length === 0);
+    if (!fits || !(await this.agrees(entry)) || !(await copy()) || !(await this.goOnAfter(entry))) return;
+    this.segments.push(entry);
+    this.noteEpochs(entry);
+    this.copying.added(entry);
+  }
+
+  private async fetchUpTo(endOffset: number): Promise<void> {
+    while (this.nextOffset < endOffset) {
+      try {
+        for await (const bytes of this.log.batches(this.nextOffset, endOffset)) await this.take(bytes);
+        this.hasGaps ||= this.nextOffset < endOffset;
+        await this.skipTo(endOffset);
+      } catch (error) {
+        if (!(error instanceof StartMoved)) throw error;
+        // What was copied so far lies before the log's start now.
+        this.segments = [];
+        this.epochs.clear();
+        this.builder = null;
+        this.startOffset = this.nextOffset = Math.min(error.startOffset, this.now.endOffset);
+        this.producers.clear(this.nextOffset);
+      }
+    }
+  }
+
+  private async take(bytes: Uint8Array): Promise<void> {
+    const header = new StoredHeader();
+    const walk = walkStored(bytes);
+    while (walk.next()) {
+      header.open(bytes, walk.at, this.nextOffset);
+      const baseOffset = view.batchBaseOffset(header.bytes, header.at);
+      const nextOffset = view.batchNextOffset(header.bytes, header.at);
+      // Only the log's start can lie within a batch.
+      if (baseOffset < this.nextOffset && (this.builder !== null || this.segments.length > 0)) throw new LogCut();
+      const count = view.batchRecordCount(header.bytes, header.at);
+      this.hasGaps ||= baseOffset > this.nextOffset || count < nextOffset - baseOffset;
+      const { startOffset = this.nextOffset, sizeBytes = 0 } = this.builder ?? {};
+      if (nextOffset - startOffset > mostOffsetsInSegment) await this.skipTo(baseOffset);
+      else if (sizeBytes + walk.sizeBytes > this.copying.segmentBytes) await this.closeSegment();
+      this.builder ??= new SegmentBuilder(Math.min(this.nextOffset, baseOffset), this.producers);
+      this.builder.add(bytes, walk.at, header);
+      this.nextOffset = nextOffset;
+    }
+  }
+
+  /** Ends the segment. Offsets without records up to `offset` count as part of the last one. */
+  private async skipTo(offset: number): Promise<void> {
+    await this.closeSegment();
+    if (offset <= this.nextOffset) return;
+    const last = this.segments.pop();
+    if (last === undefined) this.startOffset = offset;
+    else this.segments.push({ ...last, endOffset: offset - 1, hasGaps: true });
+    this.nextOffset = offset;
+  }
+
+  private async closeSegment(): Promise<void> {
+    if (this.builder === null) return;
+    const { store, signal, added } = this.copying;
+    this.noteProducers();
+    this.producers.removeExpired(this.now.takenAtMs, producerExpirationMs);
+    const { entry, content } = this.builder.finish(newSegmentId(), this.nextOffset - 1, this.epochs);
+    this.builder = null;
+    this.segments.push(entry);
+    await this.upload;
+    const { endOffset, maxTimestampMs, leaderEpochs, sizeBytes } = entry;
+    const origin = { brokerId: this.topic.partitions[this.partition]!.leader, eventTimestampMs: this.now.takenAtMs };
+    const name = storedSegment(this.topic, this.partition, entry);
+    const description = { ...name, ...origin, endOffset, maxTimestampMs, leaderEpochs, sizeBytes };
+    this.upload = store.copy(description, content, signal).then(() => added(entry));
+    // Its failure is thrown where it is awaited: at the next segment, or at the end.
+    this.upload.catch(() => {});
+  }
+
+  private noteEpochs({ leaderEpochs }: SegmentEntry): void {
+    for (const { epoch, startOffset } of leaderEpochs) this.epochs.assign(epoch, startOffset);
+  }
+
+  private noteProducers(): void {
+    for (const id of this.producers.entries().keys()) this.copying.sawProducer(BigInt(id));
+  }
+}
+
+const newSegmentId = (): string => randomBytes(16).toString('base64url');

@@ -1,0 +1,141 @@
+/** `millrace backup create`: once, or again and again. */
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { StoreError } from '../../../engine/base/object-store.ts';
+import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
+import { isTrue } from '../../../engine/metadata/config/types.ts';
+import { CommandError, SettingsError } from '../../kit/command-error.ts';
+import { countText } from '../../kit/count-text.ts';
+import { CommandSignals } from '../../kit/stop-signals.ts';
+import { type CommonOptions, type Context, printable } from '../context.ts';
+import { Progress } from '../progress.ts';
+import { BackupMetrics } from './backup-metrics.ts';
+import { type Created, type CreateOptions, createBackup } from './create.ts';
+import { bytesText, type Properties, withPlace } from './open-place.ts';
+import type { BackupPlace } from './place.ts';
+
+/** For a daily job, with some time to spare. */
+const defaultLateAfterMs = 26 * 3_600_000;
+/** A backup that has failed is tried again after this time, if the next one is not due before. */
+const retryMs = 60_000;
+
+export interface CreateFlags extends CommonOptions {
+  readonly to: string;
+  readonly config?: string;
+  readonly topics?: readonly string[];
+  readonly every?: number;
+  readonly full?: true;
+  readonly throttle?: number;
+  readonly parallel: number;
+  readonly segmentSize: number;
+  readonly metrics?: { readonly host: string; readonly port: number };
+  readonly metricsFile?: string;
+  readonly lateAfter?: number;
+}
+
+export async function create(command: Command, context: Context): Promise<void> {
+  const flags = command.optsWithGlobals<CreateFlags>();
+  const { every, metricsFile } = flags;
+  if (flags.metrics !== undefined && every === undefined) {
+    throw new CommandError('--metrics needs --every; a command that ends writes them with --metrics-file');
+  }
+  const note = (text: string): void => void context.streams.stderr.write(`${printable(text)}\n`);
+  await withPlace(flags.to, flags.config, context, async (place, properties) => {
+    const lateAfterMs = flags.lateAfter ?? (every === undefined ? defaultLateAfterMs : 3 * every);
+    using metrics = new BackupMetrics(place.objects.address, flags.topics ?? null, lateAfterMs);
+    using signals = new CommandSignals();
+    if (flags.metrics !== undefined) await metrics.listen(flags.metrics);
+    if (metricsFile !== undefined && !existsSync(metricsFile)) metrics.write(metricsFile);
+    const tier = openTier(properties, note);
+    const once = async (): Promise<void> => {
+      const options = { ...optionsOf(flags), tier, signal: signals.signal, note };
+      const isFull = flags.full === true && metrics.last === null;
+      metrics.last = (await createOnce(command, context, place, { ...options, isFull })).manifest;
+      if (metricsFile !== undefined) metrics.write(metricsFile);
+    };
+    const failed = (error: Error): void => {
+      metrics.failureCount++;
+      for (const line of `${new Date().toISOString()} The backup failed: ${error.message}`.split('\n')) note(line);
+    };
+    try {
+      await (every === undefined ? once() : repeat(every, once, failed, signals.signal));
+    } catch (error) {
+      if (!signals.signal.aborted) throw error;
+      // The end of a service is no failure.
+      context.status = every === undefined ? signals.status : 0;
+      if (every === undefined) note('The backup was interrupted; `millrace backup prune` clears what it has written.');
+    } finally {
+      tier?.objects.close();
+    }
+  });
+}
+
+function optionsOf({ topics, throttle, parallel, segmentSize }: CreateFlags) {
+  const bytesPerSecond = throttle ?? Number.POSITIVE_INFINITY;
+  return { topics: topics ?? null, bytesPerSecond, parallel, segmentBytes: segmentSize };
+}
+
+/** Ends only by an error: that of the signal, of wrong settings, or of a fault in this program. */
+async function repeat(everyMs: number, once: () => Promise<void>, failed: (error: Error) => void, signal: AbortSignal) {
+  for (;;) {
+    let dueMs = performance.now() + everyMs;
+    try {
+      await once();
+    } catch (error) {
+      const mayPass =
+        error instanceof StoreError || (error instanceof CommandError && !(error instanceof SettingsError));
+      if (signal.aborted || !mayPass) throw error;
+      failed(error as Error);
+      dueMs = Math.min(dueMs, performance.now() + retryMs);
+    }
+    await sleep(Math.max(0, dueMs - performance.now()), undefined, { signal });
+  }
+}
+
+function openTier(properties: Properties, note: (text: string) => void): SegmentStore | null {
+  const isOn = (key: string): boolean => isTrue(properties.get(key));
+  if (!isOn('remote.log.storage.system.enable')) return null;
+  let tier: SegmentStore;
+  try {
+    tier = openSegmentStore(properties);
+  } catch (error) {
+    throw new CommandError((error as Error).message);
+  }
+  const isEncrypted = [...properties.keys()].some((key) => key.endsWith('encryption.enabled') && isOn(key));
+  if (tier.layout === 'aiven' && !isEncrypted) return tier;
+  tier.objects.close();
+  note("Tiered segments are read through the brokers, because they are encrypted or not in Aiven's layout.");
+  return null;
+}
+
+function createOnce(command: Command, context: Context, place: BackupPlace, options: Omit<CreateOptions, 'progress'>) {
+  return context.withClient(command, async (client, { format }) => {
+    const progress = new Progress(context.streams.stderr, 'bytes read');
+    const startMs = performance.now();
+    const creating = createBackup(client, place, { ...options, progress: (bytes) => progress.add(bytes) });
+    const created = await creating.finally(() => progress.end());
+    for (const warning of created.manifest.warnings) options.note(`Warning: ${warning}`);
+    context.say(summaryOf(created, (performance.now() - startMs) / 1000, format));
+    return created;
+  });
+}
+
+function summaryOf({ manifest, groupCount, fromTierBytes }: Created, seconds: number, format: string): string {
+  const { id, topics, addedBytes, warnings } = manifest;
+  const partitions = topics.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
+  const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
+  if (format === 'json') {
+    const counts = { topics: topics.length, partitions, groups: groupCount, sizeBytes, addedBytes, fromTierBytes };
+    return JSON.stringify({ id, time: new Date(manifest.takenAtMs), ...counts, seconds, warnings });
+  }
+  const counts = [
+    countText(topics.length, 'topic'),
+    countText(partitions, 'partition'),
+    countText(groupCount, 'group'),
+  ];
+  const ofTier = fromTierBytes > 0 ? `, ${bytesText(fromTierBytes)} of it from tiered storage` : '';
+  const work = `Copied ${bytesText(addedBytes)} in ${seconds.toFixed(1)} s${ofTier}.`;
+  return `Backup ${id}: ${counts.join(', ')}, ${bytesText(sizeBytes)}. ${work}`;
+}

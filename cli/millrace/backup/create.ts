@@ -1,0 +1,317 @@
+/**
+ * Takes one backup, in rounds: a cut, and a copy of all that is new below it. A second round is needed only if a log
+ * was cut or compacted under the first one, and it builds on that one as a backup builds on the one before.
+ */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Client } from '../../../client/client.ts';
+import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { highestTransactionalProducer, noAccess, readAccess } from './access.ts';
+import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partition.ts';
+import { type Cut, type TopicCut, takeCut } from './cut.ts';
+import { EarlierBackups, type EarlierTopic } from './earlier.ts';
+import { isRebuilt } from './generations.ts';
+import { GroupReader } from './groups.ts';
+import { inParallel, requestsAtOnce, Turns } from './in-parallel.ts';
+import { Lock } from './locks.ts';
+import { lossesOf } from './losses.ts';
+import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
+import type { BackupPlace } from './place.ts';
+import { sizeOf } from './reuse.ts';
+import { readSettings, type SavedSettings } from './settings.ts';
+import { mayPass, patienceMs, type Reading, TopicGone } from './stored-log.ts';
+import { type TieredSegments, tieredSegments } from './tier-copies.ts';
+import { topicPattern } from './topic-patterns.ts';
+
+const mostRounds = 5;
+const mostFetchBytes = 4 * 1024 * 1024;
+/** A segment below this share of the full size is small. */
+const smallShare = 1 / 32;
+/** Partitions whose small segments are being written, beside those that are being read. */
+const smallAtOnce = 32;
+
+export interface CreateOptions {
+  /** Names, in which `*` stands for any text; null for the whole cluster. */
+  readonly topics: readonly string[] | null;
+  /** Copy everything anew. */
+  readonly isFull: boolean;
+  readonly segmentBytes: number;
+  /** Partitions that are copied at a time. */
+  readonly parallel: number;
+  readonly bytesPerSecond: number;
+  /** The brokers' tiered storage, if its segments can be copied as they are. */
+  readonly tier: SegmentStore | null;
+  readonly signal: AbortSignal;
+  note(text: string): void;
+  /** Bytes that were just read from a broker. */
+  progress(bytes: number): void;
+}
+
+export interface Created {
+  readonly manifest: Manifest;
+  readonly groupCount: number;
+  /** The share of `addedBytes` that the store copied from tiered storage. */
+  readonly fromTierBytes: number;
+}
+
+interface CopiedTopic {
+  readonly cut: TopicCut;
+  readonly settings: SavedSettings;
+  /** In the backup before. */
+  readonly saved: EarlierTopic | undefined;
+  /** What this round builds on: that, or the round before. */
+  readonly earlier: (EarlierTopic & { readonly isOwn: boolean }) | undefined;
+  readonly partitions: PartitionEntry[];
+  readonly takenAtMs: number;
+}
+
+/** Throws CommandError, StoreError, KafkaError, NoAnswer. Whatever it leaves behind then, prune clears. */
+export async function createBackup(client: Client, place: BackupPlace, options: CreateOptions): Promise<Created> {
+  await using lock = await Lock.take(place.objects, 'use', undefined, { signal: options.signal, onWait: options.note });
+  const created = await new BackupRun(client, place, options).run();
+  options.signal.throwIfAborted();
+  lock.check();
+  await place.writeManifest(created.manifest);
+  return created;
+}
+
+class BackupRun {
+  private readonly place: BackupPlace;
+  private readonly options: CreateOptions;
+  private readonly reading: Reading;
+  private readonly earlier: EarlierBackups;
+  /** Stops the other partitions when one has failed. */
+  private readonly failed = new AbortController();
+  private readonly turns: Turns;
+  private readonly warnings = new Set<string>();
+  /** By topic id, as of the last round. */
+  private topics = new Map<string, CopiedTopic>();
+  private isWhole = true;
+  private addedBytes = 0;
+  private fromTierBytes = 0;
+  private highestProducerId = -1n;
+  /** Monotonic: when the throttle allows the next read. */
+  private dueMs = performance.now();
+
+  constructor(client: Client, place: BackupPlace, options: CreateOptions) {
+    this.place = place;
+    this.options = options;
+    this.turns = new Turns(options.parallel);
+    this.earlier = new EarlierBackups(place, options.note);
+    const fetchBytes = Math.ceil(Math.min(mostFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
+    const signal = AbortSignal.any([options.signal, this.failed.signal]);
+    this.reading = { client, signal, fetchBytes, pace: (bytes) => this.pace(bytes) };
+  }
+
+  async run(): Promise<Created> {
+    const { client, signal } = this.reading;
+    const selection = this.options.topics?.toSorted() ?? null;
+    const clusterId = (await client.call(apiKey.Metadata, { topics: [] })).clusterId ?? '';
+    const warn = (text: string): void => void this.warnings.add(text);
+    const access = selection === null ? await this.patiently(() => readAccess(client, warn)) : noAccess;
+    await this.earlier.read(clusterId, selection, this.options.isFull);
+    this.sawProducer(this.earlier.highestProducerId);
+    // The cut is not throttled: commits may be waiting for it.
+    const unpaced = { client, signal, fetchBytes: mostFetchBytes, pace: async () => {} };
+    const groups = new GroupReader(unpaced, this.earlier.groups);
+    const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
+    const cuts = [...this.topics.values()].map(({ cut }) => cut);
+    const groupsPart = await this.patiently(() => groups.finish(cuts, selection === null, this.isWhole));
+    this.sawProducer(await this.patiently(() => highestTransactionalProducer(client)));
+    const topics = await this.writeTopics();
+    this.warnOfLosses({ topics, internalTopicIds });
+    const manifest: Manifest = {
+      id: `${new Date(takenAtMs).toISOString().replace(/[-:.]/g, '')}-${randomBytes(3).toString('hex')}`,
+      clusterId,
+      takenAtMs,
+      selection,
+      highestProducerId: String(this.highestProducerId),
+      topics,
+      internalTopicIds,
+      groups: await this.place.writeGroups(groupsPart),
+      access: await this.place.writeAccess(access),
+      addedBytes: this.addedBytes,
+      warnings: [...this.warnings],
+      finishedAtMs: Date.now(),
+    };
+    return { manifest, groupCount: groupsPart.groups.length, fromTierBytes: this.fromTierBytes };
+  }
+
+  private async copyInRounds(unpaced: Reading, groups: GroupReader): Promise<Cut> {
+    const patterns = this.options.topics?.map(topicPattern);
+    const isWanted = (name: string): boolean => patterns?.some((pattern) => pattern.test(name)) ?? true;
+    for (let round = 1; ; round++) {
+      await this.patiently(() => groups.readShareGroups());
+      const cut = await takeCut(unpaced, isWanted);
+      for (const name of cut.restoring) this.leaveOut(name, 'it is being restored');
+      this.checkSelection(cut);
+      const doubts = new Map<string, CopiedPartition['doubt']>();
+      const ofGroups = await groups.readCommits(cut.offsets, cut.takenAtMs);
+      if (ofGroups !== null) doubts.set('__consumer_offsets', ofGroups);
+      await this.copyTopics(cut, doubts);
+      if (doubts.size === 0) return cut;
+      if (round < mostRounds) continue;
+      for (const [name, doubt] of doubts) {
+        if (doubt === 'cut') throw new CommandError(`The log of ${name} was cut again and again during the backup`);
+        this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
+      }
+      return cut;
+    }
+  }
+
+  /** A name that has never matched is taken for a typo. A topic that is gone must not stop the backups of the others. */
+  private checkSelection({ topics, restoring }: Cut): void {
+    const names = topics.map(({ topic }) => topic.name);
+    for (const wanted of this.options.topics ?? []) {
+      const pattern = topicPattern(wanted);
+      if (names.some((name) => pattern.test(name))) continue;
+      const isRestoring = restoring.some((name) => pattern.test(name));
+      if (names.length === 0 && isRestoring) throw new CommandError(`Topic ${wanted} is being restored`);
+      if (isRestoring) continue;
+      if (names.length === 0 || this.earlier.previous === null) {
+        throw new CommandError(`The cluster has no topic ${wanted} to back up`);
+      }
+      this.warnings.add(`topic ${wanted} is left out: the cluster no longer has it`);
+    }
+  }
+
+  private warnOfLosses(now: Pick<Manifest, 'topics' | 'internalTopicIds'>): void {
+    for (const { cut, settings, partitions, saved } of this.topics.values()) {
+      const topic = {
+        name: cut.topic.name,
+        settings,
+        starts: cut.starts,
+        partitions,
+        earlier: saved?.partitions ?? [],
+      };
+      for (const warning of lossesOf(topic, Date.now())) this.warnings.add(warning);
+    }
+    const { previous } = this.earlier;
+    if (previous !== null && isRebuilt(previous, now)) {
+      this.warnings.add(
+        `the cluster has none of the topic ids of backup ${previous.id}, so it may have been rebuilt under its old id. ` +
+          `\`millrace backup restore --backup ${previous.id}\` restores that backup, and prune keeps it`,
+      );
+    }
+  }
+
+  private async copyTopics(cut: Cut, doubts: Map<string, CopiedPartition['doubt']>): Promise<void> {
+    const { client, signal } = this.reading;
+    const { tier, parallel } = this.options;
+    const topics = await this.planTopics(cut);
+    const tiered = tier === null ? null : await tieredSegments(client, tier, this.place.segments, signal);
+    // Compacted topics come first, which leaves the cleaner the least time.
+    const work = [...topics.values()]
+      .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
+      .flatMap((topic) => topic.cut.ends.map((_, partition) => ({ topic, partition })));
+    await inParallel(work, parallel + smallAtOnce, async ({ topic, partition }) => {
+      const { id, name } = topic.cut.topic;
+      if (!topics.has(id)) return;
+      try {
+        const { entry, doubt } = await this.copyPartition(topic, partition, tiered);
+        topic.partitions[partition] = entry;
+        if (doubt !== null) doubts.set(`${name}-${partition}`, doubt);
+      } catch (error) {
+        if (!(error instanceof TopicGone)) {
+          this.failed.abort(error);
+          throw signal.reason;
+        }
+        topics.delete(id);
+        this.leaveOut(name, 'it was deleted during the backup');
+      }
+    });
+    this.topics = topics;
+  }
+
+  private async planTopics({ topics, takenAtMs }: Cut): Promise<Map<string, CopiedTopic>> {
+    const names = topics.map(({ topic }) => topic.name);
+    const all = await this.patiently(() => readSettings(this.reading.client, 'topic', names));
+    const planned = new Map<string, CopiedTopic>();
+    await inParallel(topics, requestsAtOnce, async (cut) => {
+      const { id, name } = cut.topic;
+      const settings = all.get(name);
+      if (settings === undefined) return this.leaveOut(name, 'it was deleted during the backup');
+      const last = this.topics.get(id);
+      const saved = last === undefined ? await this.earlier.topic(id) : last.saved;
+      const reused = this.options.isFull ? undefined : saved && { ...saved, isOwn: false };
+      const earlier = last === undefined ? reused : { ...last, parts: last.earlier?.parts ?? [], isOwn: true };
+      planned.set(id, { cut, settings, saved, earlier, partitions: [], takenAtMs });
+    });
+    return planned;
+  }
+
+  private copyPartition(topic: CopiedTopic, partition: number, tiered: TieredSegments | null) {
+    const { cut, settings, earlier, takenAtMs } = topic;
+    const { segmentBytes } = this.options;
+    const copying: Copying = {
+      ...this.reading,
+      store: this.place.segments,
+      segmentBytes,
+      turns: this.turns,
+      exists: (segment) => this.earlier.has(cut.topic.id, segment),
+      added: (segment) => this.added(cut.topic.id, segment),
+      sawProducer: (id) => this.sawProducer(id),
+    };
+    const ends = { startOffset: cut.starts[partition]!, endOffset: cut.ends[partition]! };
+    const now = { ...settings, ...ends, takenAtMs, smallBytes: segmentBytes * smallShare };
+    const entry = earlier?.partitions[partition];
+    // Only a look at the batches tells of gaps and of delayed records.
+    const isPlain =
+      !settings.isCompacted && !Object.keys(settings.own).some((key) => /^millrace\.(delayed|retry)\./.test(key));
+    return new PartitionCopy(copying, cut.topic, partition, now).run(
+      entry && { entry, takenAtMs: earlier!.takenAtMs, isOwn: earlier!.isOwn },
+      (isPlain && tiered?.(cut.topic.id, partition)) || [],
+    );
+  }
+
+  private async writeTopics(): Promise<TopicEntry[]> {
+    const entries: TopicEntry[] = [];
+    await inParallel(this.topics.values(), requestsAtOnce, async ({ cut, settings, partitions, earlier }) => {
+      const segments = partitions.flatMap((each) => each.segments);
+      // A partition that is being moved has more replicas than its topic.
+      const fewest = cut.topic.partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), 0x7fff);
+      const parts = await this.place.writePartitions(partitions, earlier?.parts);
+      const { name, id } = cut.topic;
+      const sizes = { partitionCount: partitions.length, sizeBytes: sizeOf(segments), segmentCount: segments.length };
+      entries.push({ name, id, ...sizes, replicationFactor: fewest, configs: settings.own, parts });
+    });
+    return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  private leaveOut(topic: string, reason: string): void {
+    this.isWhole = false;
+    this.warnings.add(`topic ${topic} is left out: ${reason}`);
+  }
+
+  private added(topicId: string, segment: SegmentEntry): void {
+    this.earlier.add(topicId, segment);
+    this.addedBytes += segment.sizeBytes;
+    if (segment.checksums === null) this.fromTierBytes += segment.sizeBytes;
+  }
+
+  private sawProducer(id: bigint): void {
+    if (id > this.highestProducerId) this.highestProducerId = id;
+  }
+
+  private async pace(bytes: number): Promise<void> {
+    this.options.progress(bytes);
+    const nowMs = performance.now();
+    // A pause earns no more than a tenth of a second.
+    this.dueMs = Math.max(this.dueMs, nowMs - 100) + (1000 * bytes) / this.options.bytesPerSecond;
+    if (this.dueMs > nowMs) await sleep(this.dueMs - nowMs, undefined, { signal: this.reading.signal });
+  }
+
+  private async patiently<T>(ask: () => Promise<T>): Promise<T> {
+    const untilMs = performance.now() + patienceMs;
+    for (;;) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!mayPass(error) || performance.now() > untilMs) throw error;
+      }
+      await sleep(200, undefined, { signal: this.reading.signal });
+    }
+  }
+}

@@ -1,0 +1,160 @@
+/** The groups of a backup: their kinds, configuration and offsets. */
+import { resourceType } from '../../../client/describe-configs.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { TopicCut } from './cut.ts';
+import { inParallel, requestsAtOnce } from './in-parallel.ts';
+import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
+import { type KnownOffset, OffsetReplay } from './offset-replay.ts';
+import { readSettings } from './settings.ts';
+import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+
+const types = ['classic', 'consumer', 'streams', 'share'] as const;
+
+export interface EarlierGroups {
+  readonly manifest: Manifest;
+  readonly part: GroupsPart;
+}
+
+export class GroupReader {
+  private readonly reading: Reading;
+
+  private readonly earlier: EarlierGroups | null;
+  private replay = new OffsetReplay();
+  private historyFromMs = 0;
+  private log: TopicCut | null = null;
+  private listed: { name: string; type: GroupEntry['type'] }[] = [];
+  private shared: KnownOffset[] = [];
+
+  constructor(reading: Reading, earlier: EarlierGroups | null) {
+    this.reading = reading;
+    this.earlier = earlier;
+  }
+
+  /** Comes before a cut, so that no start offset of a share group lies beyond it. */
+  async readShareGroups(): Promise<void> {
+    const { client } = this.reading;
+    this.listed = (await client.admin.groups()).map(({ groupId, groupType }) => {
+      return { name: groupId, type: types.find((type) => type === groupType.toLowerCase()) ?? 'classic' };
+    });
+    this.shared = [];
+    const names = this.listed.filter(({ type }) => type === 'share').map(({ name }) => name);
+    await inParallel(names, requestsAtOnce, async (group) => {
+      const request = { groups: [{ groupId: group, topics: null }] };
+      const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } });
+      for (const answer of groups) refuseError(answer.errorCode, `share group ${group}`, answer.errorMessage);
+      for (const { topicName: topic, topicId, partitions } of groups.flatMap(({ topics }) => topics)) {
+        for (const { partitionIndex: partition, startOffset, leaderEpoch, errorCode: code } of partitions) {
+          if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+          refuseError(code, `share group ${group} in partition ${topic}-${partition}`);
+          const state = { offset: Number(startOffset), leaderEpoch, metadata: '', timeMs: Date.now(), logOffset: -1 };
+          if (startOffset >= 0) this.shared.push({ group, topic, topicId, partition, ...state, history: [] });
+        }
+      }
+    });
+  }
+
+  /** Reads the commits up to a cut. Returns a doubt, as the copy of a partition does. */
+  async readCommits(log: TopicCut | null, takenAtMs: number): Promise<'cut' | 'compacted' | null> {
+    if (log === null) return null;
+    const logs = log.ends.map((_, partition) => new StoredLog(this.reading, log.topic, partition));
+    if (this.log === null) await this.resume(log, logs, takenAtMs);
+    this.log = log;
+    let isOvertaken = false;
+    try {
+      await inParallel(logs.entries(), 4, async ([partition, stored]) => {
+        const { offset, epoch } = this.replay.position(partition);
+        const end = log.ends[partition]!;
+        if (!(await stored.agrees(epoch, offset))) throw new LogCut();
+        for await (const batches of stored.batches(Math.max(offset, log.starts[partition]!), end)) {
+          if (this.replay.replay(partition, batches) && stored.highWatermark > end) isOvertaken = true;
+        }
+        if (this.replay.position(partition).offset < end && stored.highWatermark > end) isOvertaken = true;
+      });
+    } catch (error) {
+      if (!(error instanceof LogCut || error instanceof StartMoved)) throw error;
+      this.replay = new OffsetReplay();
+      this.historyFromMs = 0;
+      return 'cut';
+    }
+    return isOvertaken ? 'compacted' : null;
+  }
+
+  /** Goes on from the backup before, unless tombstones may have come and gone since. */
+  private async resume({ topic }: TopicCut, logs: readonly StoredLog[], takenAtMs: number): Promise<void> {
+    const { manifest, part } = this.earlier ?? {};
+    if (manifest === undefined || part?.resume?.topicId !== topic.id) return;
+    const settings = (await readSettings(this.reading.client, 'topic', [topic.name])).get(topic.name);
+    const isRecent = takenAtMs - manifest.takenAtMs < (settings?.deleteRetentionMs ?? 0);
+    if (!isRecent || part.resume.partitions.length !== logs.length) return;
+    const ids = new Map(manifest.topics.map(({ name, id }) => [name, id]));
+    const offsets = part.groups.flatMap(({ name: group, offsets }) =>
+      offsets.flatMap((each) => (each.logOffset < 0 ? [] : { ...each, group, topicId: ids.get(each.topic) ?? null })),
+    );
+    this.replay.load(offsets, part.resume.partitions);
+    this.historyFromMs = manifest.takenAtMs;
+  }
+
+  /**
+   * The groups, with their offsets in these topics. A backup of some topics has only the groups that read them.
+   *
+   * @param canResume false if a topic was left out: the next backup would miss its offsets.
+   */
+  async finish(topics: readonly TopicCut[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
+    const { client } = this.reading;
+    const cuts = new Map(topics.map((each) => [each.topic.name, each]));
+    const offsets = new Map<string, GroupOffset[]>();
+    const endOf = ({ topic, topicId, partition }: Pick<KnownOffset, 'topic' | 'topicId' | 'partition'>) => {
+      const cut = cuts.get(topic);
+      return topicId === null || topicId === cut?.topic.id ? cut?.ends[partition] : undefined;
+    };
+    const upTo = (end: number, history: readonly Commit[]): Commit[] =>
+      history.map((commit) => ({ ...commit, offset: Math.min(commit.offset, end) }));
+    for (const { group, topicId, ...each } of [...this.replay.offsets, ...this.withEarlierStarts()]) {
+      const end = endOf({ ...each, topicId });
+      if (end === undefined) continue;
+      const history = upTo(end, each.history);
+      if (!offsets.has(group)) offsets.set(group, []);
+      offsets.get(group)!.push({ ...each, offset: Math.min(each.offset, end), history });
+    }
+    const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
+    refuseError(answer.errorCode, 'the configuration of groups');
+    const configured = answer.configResources
+      .map(({ resourceName }) => resourceName)
+      .filter((name) => isOfAll || offsets.has(name));
+    const settings = await readSettings(client, 'group', configured);
+    const kinds = new Map(this.listed.map(({ name, type }) => [name, type]));
+    const groups = [...new Set([...offsets.keys(), ...configured])].sort().map((name): GroupEntry => {
+      const type = kinds.get(name) ?? (offsets.has(name) ? 'classic' : null);
+      return { name, type, configs: settings.get(name)?.own ?? {}, offsets: offsets.get(name) ?? [] };
+    });
+    const { log, replay, historyFromMs } = this;
+    const partitions = log?.ends.map((_, partition) => replay.resumePosition(partition)) ?? [];
+    const resume = log !== null && canResume ? { topicId: log.topic.id, partitions } : null;
+    const deleted = replay.deleted.flatMap(({ topicId, ...each }) => {
+      const end = endOf({ ...each, topicId });
+      return end === undefined ? [] : { ...each, history: upTo(end, each.history) };
+    });
+    const incomplete = replay.incompleteUntilMs === null ? {} : { incompleteUntilMs: replay.incompleteUntilMs };
+    return { groups, historyFromMs, historyStepMs: replay.stepMs, ...incomplete, deleted, resume };
+  }
+
+  /** The history of a share group is where it stood at the backup before. */
+  private withEarlierStarts(): KnownOffset[] {
+    const ids = new Map(this.earlier?.manifest.topics.map(({ name, id }) => [name, id]));
+    const before = new Map(
+      this.earlier?.part.groups
+        .filter(({ type }) => type === 'share')
+        .flatMap(({ name, offsets }) =>
+          offsets.map((each) => [`${ids.get(each.topic)} ${each.partition} ${name}`, each]),
+        ),
+    );
+    return this.shared.map((each) => {
+      const known = before.get(`${each.topicId} ${each.partition} ${each.group}`);
+      if (known === undefined) return each;
+      const { timeMs, offset } = known;
+      return offset === each.offset ? { ...each, timeMs } : { ...each, history: [{ timeMs, offset }] };
+    });
+  }
+}

@@ -1,0 +1,40 @@
+import type { ObjectStore } from '../../../engine/base/object-store.ts';
+import { StoreError } from '../../../engine/base/object-store.ts';
+import { openAddress, withOverrides } from '../../../engine/buckets/open-address.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { readPropertiesFile } from '../../kit/properties-file.ts';
+import { type Context, printable } from '../context.ts';
+import { BackupPlace } from './place.ts';
+
+export type Properties = ReadonlyMap<string, string>;
+
+/** `configFile` has the `rsm.config.*` keys of a broker. Throws CommandError, also for what the store refuses. */
+export async function withPlace<T>(
+  address: string,
+  configFile: string | undefined,
+  { streams }: Context,
+  work: (place: BackupPlace, properties: Properties) => Promise<T>,
+): Promise<T> {
+  const properties: Properties = configFile === undefined ? new Map() : readPropertiesFile(configFile);
+  let objects: ObjectStore;
+  try {
+    const overrides = withOverrides(address, properties);
+    for (const note of overrides.notes) streams.stderr.write(`Note: ${printable(note)}.\n`);
+    objects = openAddress(address, overrides.properties);
+  } catch (error) {
+    throw new CommandError((error as Error).message);
+  }
+  try {
+    return await work(new BackupPlace(objects), properties);
+  } catch (error) {
+    throw error instanceof StoreError ? new CommandError(error.message) : error;
+  } finally {
+    objects.close();
+  }
+}
+
+/** `1.5 GB` */
+export function bytesText(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
+  return power === 0 ? `${Math.round(bytes)} B` : `${(bytes / 1000 ** power).toFixed(1)} ${' kMGT'[power]}B`;
+}

@@ -1,0 +1,147 @@
+/**
+ * Removes backups, and then every part and segment that no remaining backup names. Manifests go first, so a prune that
+ * is interrupted leaves no backup with holes.
+ */
+import { listAll, StoreError } from '../../../engine/base/object-store.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { DamagedBackup } from './documents.ts';
+import { type BackupSummary, summariesOf } from './generations.ts';
+import { inParallel, requestsAtOnce } from './in-parallel.ts';
+import { Lock } from './locks.ts';
+import { type BackupPlace, folders } from './place.ts';
+
+const dayMs = 86_400_000;
+
+/** A backup stays if any rule keeps it. Without a rule all stay. */
+export interface KeepRules {
+  readonly keepLast?: number | undefined;
+  readonly keepWithinMs?: number | undefined;
+  /** The last backup of each of so many days (UTC) that have one. */
+  readonly keepDaily?: number | undefined;
+}
+
+export interface PruneOptions extends KeepRules {
+  /** Backups that go whatever the rules say. */
+  readonly remove: readonly string[];
+  readonly unpin: readonly string[];
+  readonly isDryRun: boolean;
+  readonly signal?: AbortSignal;
+  note(text: string): void;
+}
+
+export interface Pruned {
+  readonly removed: readonly string[];
+  readonly keptCount: number;
+  /** The backups that stay only because of a pin. */
+  readonly pinned: readonly string[];
+  readonly objectCount: number;
+  readonly sizeBytes: number;
+}
+
+/** Rules count for each generation of backups apart, and the newest backup of each always stays. */
+export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: readonly BackupSummary[], nowMs: number) {
+  const keepsAll = keepLast === undefined && keepWithinMs === undefined && keepDaily === undefined;
+  const kept = new Set<string>();
+  for (const series of Map.groupBy(all, ({ generation }) => generation).values()) {
+    const days = new Set<number>();
+    for (const [index, { id, takenAtMs }] of series.sort((a, b) => b.takenAtMs - a.takenAtMs).entries()) {
+      const isDaily = days.size < days.add(Math.floor(takenAtMs / dayMs)).size && days.size <= (keepDaily ?? 0);
+      const isRecent = keepWithinMs !== undefined && nowMs - takenAtMs <= keepWithinMs;
+      if (keepsAll || index < (keepLast ?? 1) || isDaily || isRecent) kept.add(id);
+    }
+  }
+  return kept;
+}
+
+/** Throws CommandError, StoreError. */
+export async function prune(place: BackupPlace, options: PruneOptions): Promise<Pruned> {
+  const { objects } = place;
+  const waiting = { onWait: options.note, ...(options.signal && { signal: options.signal }) };
+  await using lock = options.isDryRun ? null : await Lock.take(objects, 'prune', undefined, waiting);
+  const { kept, used, ...plan } = await planPrune(place, options).catch((error: unknown) => {
+    if (!(error instanceof DamagedBackup)) throw error;
+    const advice = '`millrace backup verify --all` names the damaged backups; --remove and --unpin take them away.';
+    throw new CommandError(`${error.message}\nNothing was removed, because it is not known what is in use. ${advice}`);
+  });
+  const remove = (keys: readonly string[]) =>
+    inParallel(keys, requestsAtOnce, async (key) => {
+      options.signal?.throwIfAborted();
+      lock?.check();
+      if (lock !== null) await objects.delete(key);
+    });
+  await remove(options.unpin.map((name) => folders.pins + name));
+  await remove(plan.removed.map((id) => folders.backups + id));
+  const unused: { readonly key: string; readonly sizeBytes: number }[] = [];
+  for await (const { key, sizeBytes } of listAll(objects, folders.parts)) {
+    const name = key.slice(folders.parts.length);
+    if (/^[0-9a-f]{64}$/.test(name) && !used.has(name)) unused.push({ key, sizeBytes });
+  }
+  for await (const { key, sizeBytes, segment } of place.segments.list(null)) {
+    if (!used.has(segment.topicId + segment.segmentId)) unused.push({ key, sizeBytes });
+  }
+  await remove(unused.map(({ key }) => key));
+  if (lock !== null) await abortUploads(place, lock, options);
+  const sizeBytes = unused.reduce((sum, each) => sum + each.sizeBytes, 0);
+  return { ...plan, keptCount: kept.length, objectCount: unused.length, sizeBytes };
+}
+
+async function abortUploads({ objects }: BackupPlace, lock: Lock, { note }: PruneOptions): Promise<void> {
+  try {
+    // Locks are being written by commands that wait for this one.
+    for (const folder of [folders.backups, folders.parts, folders.segments, folders.pins]) {
+      for await (const upload of objects.unfinishedUploads(folder)) {
+        lock.check();
+        await objects.abortUpload(upload);
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError && error.reason === 'forbidden')) throw error;
+    const advice = 'On S3 this needs s3:ListBucketMultipartUploads and s3:AbortMultipartUpload';
+    note(`Warning: the unfinished uploads of interrupted backups were not removed (${error.message}). ${advice}.`);
+  }
+}
+
+async function planPrune(place: BackupPlace, options: PruneOptions) {
+  const ids = await place.backupIds();
+  const pinNames = await place.pinNames();
+  for (const id of options.remove) if (!ids.includes(id)) throw new CommandError(`There is no backup ${id}`);
+  for (const name of options.unpin) if (!pinNames.includes(name)) throw new CommandError(`There is no pin ${name}`);
+  const pins = new Set<string>();
+  for (const name of pinNames.filter((each) => !options.unpin.includes(each))) {
+    const { backupId, clusterId } = await place.pin(name);
+    if (options.remove.includes(backupId)) {
+      throw new CommandError(
+        `Cluster ${clusterId} reads backup ${backupId}; if it no longer does, add --unpin ${name}`,
+      );
+    }
+    pins.add(backupId);
+  }
+  const left = ids.filter((id) => !options.remove.includes(id));
+  const all = await summariesOf(left, (id) => place.manifest(id));
+  const byRules = keptBy(options, all, Date.now());
+  const [kept, removed] = [true, false].map((stays) => ids.filter((id) => (byRules.has(id) || pins.has(id)) === stays));
+  return {
+    kept: kept!,
+    removed: removed!,
+    pinned: kept!.filter((id) => !byRules.has(id)),
+    used: await usedBy(place, kept!),
+  };
+}
+
+/** The names of parts, and the topic ids with segment ids. Reads all parts, so that a damaged list stops the prune. */
+async function usedBy(place: BackupPlace, ids: readonly string[]): Promise<Set<string>> {
+  const used = new Set<string>();
+  const read = new Set<string>();
+  for (const id of ids) {
+    const { topics, groups, access } = await place.manifest(id);
+    used.add(groups).add(access);
+    await inParallel(topics, requestsAtOnce, async (topic) => {
+      if (read.size === read.add(topic.id + topic.parts.join()).size) return;
+      for (const name of topic.parts) used.add(name);
+      for (const { segments } of await place.partitions(topic)) {
+        for (const { segmentId } of segments) used.add(topic.id + segmentId);
+      }
+    });
+  }
+  return used;
+}

@@ -1,0 +1,50 @@
+/** The configuration of topics and groups. */
+import type { Client } from '../../../client/client.ts';
+import { configSource, resourceType } from '../../../client/describe-configs.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { isTrue } from '../../../engine/metadata/config/types.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+
+const namesPerRequest = 250;
+/** Moves of partitions set these while they run. They name nodes, so they are of no use in another cluster. */
+const ofMoves = /^(leader|follower)\.replication\.throttled\./;
+
+export interface SavedSettings {
+  /** What is set on the resource itself. */
+  readonly own: Readonly<Record<string, string>>;
+  readonly isCompacted: boolean;
+  readonly deleteRetentionMs: number;
+  /** Both are negative if they set no limit. */
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  readonly isTiered: boolean;
+}
+
+/** Topics that are gone are left out. Throws KafkaError. */
+export async function readSettings(client: Client, owner: 'topic' | 'group', names: readonly string[]) {
+  const found = new Map<string, SavedSettings>();
+  for (let from = 0; from < names.length; from += namesPerRequest) {
+    const resources = names
+      .slice(from, from + namesPerRequest)
+      .map((resourceName) => ({ resourceType: resourceType[owner], resourceName, configurationKeys: null }));
+    for (const each of (await client.call(apiKey.DescribeConfigs, { resources })).results) {
+      if (each.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+      refuseError(each.errorCode, `configuration of ${owner} ${each.resourceName}`, each.errorMessage);
+      const setting = (key: string): string => each.configs.find(({ name }) => name === key)?.value ?? '';
+      const limit = (key: string): number => (setting('cleanup.policy').includes('delete') ? Number(setting(key)) : -1);
+      const own = each.configs.flatMap(({ name, value, configSource: source }) =>
+        source === configSource[owner] && value !== null && !ofMoves.test(name) ? [[name, value] as const] : [],
+      );
+      found.set(each.resourceName, {
+        own: Object.fromEntries(own),
+        isCompacted: setting('cleanup.policy').includes('compact'),
+        deleteRetentionMs: Number(setting('delete.retention.ms')),
+        retentionMs: limit('retention.ms'),
+        retentionBytes: limit('retention.bytes'),
+        isTiered: isTrue(setting('remote.storage.enable')),
+      });
+    }
+  }
+  return found;
+}

@@ -1,0 +1,175 @@
+/** Reads one partition as its leader has stored it: with markers, aborted records and delayed records that wait. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Client } from '../../../client/client.ts';
+import type { KnownTopic } from '../../../client/cluster.ts';
+import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
+import { readerId } from '../../../engine/base/fetch-reader.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import {
+  batchBaseOffset,
+  batchNextOffset,
+  batchPartitionLeaderEpoch,
+} from '../../../engine/protocol/records/batch-view.ts';
+import { isIntactStoredBatch, StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
+import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
+import { checksum } from '../../../native-bindings/checksum.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** Later versions have no place for the id of a reader that is no node. */
+const fetchVersion = 14;
+const fetchWaitMs = 500;
+/** How long a backup waits for a leader or coordinator that answers. */
+export const patienceMs = 60_000;
+const pauseMs = 100;
+
+/** The topic was deleted, and perhaps made again. */
+export class TopicGone extends Error {}
+/** The leader's log is no longer the one that was being read: an unclean election has cut it. */
+export class LogCut extends Error {}
+
+/** Retention has deleted what was to be read next. */
+export class StartMoved extends Error {
+  readonly startOffset: number;
+
+  constructor(startOffset: number) {
+    super(`the log begins at offset ${startOffset} now`);
+    this.startOffset = startOffset;
+  }
+}
+
+export interface Reading {
+  readonly client: Client;
+  readonly signal: AbortSignal;
+  readonly fetchBytes: number;
+  /** Is told of all bytes that were read, and may wait. */
+  pace(bytes: number): Promise<void>;
+}
+
+export class StoredLog {
+  readonly name: string;
+  /** The highest that an answer has named. */
+  highWatermark = -1;
+  private readonly reading: Reading;
+  private topic: KnownTopic;
+  private readonly partition: number;
+
+  constructor(reading: Reading, topic: KnownTopic, partition: number) {
+    this.reading = reading;
+    this.topic = topic;
+    this.partition = partition;
+    this.name = `${topic.name}-${partition}`;
+  }
+
+  /**
+   * Whole, intact batches from the one with `offset` up to the last that begins below `endOffset`. Throws TopicGone,
+   * LogCut, StartMoved.
+   */
+  async *batches(offset: number, endOffset: number): AsyncGenerator<Uint8Array> {
+    const header = new StoredHeader();
+    for (let next = offset, epoch = -1; next < endOffset; ) {
+      const bytes = await this.fetch(next, epoch, endOffset);
+      const walk = walkStored(bytes);
+      let lengthBytes = 0;
+      while (next < endOffset && walk.next()) {
+        if (!isIntactStoredBatch(bytes, walk.at, checksum)) throw this.damaged(next);
+        header.open(bytes, walk.at, next);
+        const isWithin = batchBaseOffset(header.bytes, header.at) < endOffset;
+        if (batchNextOffset(header.bytes, header.at) <= next) throw this.damaged(next);
+        if (isWithin) lengthBytes = walk.at + walk.sizeBytes;
+        next = batchNextOffset(header.bytes, header.at);
+        epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
+      }
+      if (walk.stopped !== null && lengthBytes === 0) throw this.damaged(next);
+      await this.reading.pace(lengthBytes);
+      // A view would keep the whole answer in memory.
+      const isSmall = 2 * lengthBytes < bytes.length;
+      if (lengthBytes > 0) yield isSmall ? Buffer.copyBytesFrom(bytes, 0, lengthBytes) : bytes.subarray(0, lengthBytes);
+    }
+  }
+
+  /** Whether the leader's log has, up to `endOffset`, the records of a log that ends there with this epoch. */
+  agrees(epoch: number, endOffset: number): Promise<boolean> {
+    if (epoch < 0) return Promise.resolve(true);
+    return this.askLeader(async (node, currentLeaderEpoch) => {
+      const partitions = [{ partition: this.partition, currentLeaderEpoch, leaderEpoch: epoch }];
+      const request = { replicaId: readerId.consumer, topics: [{ topic: this.topic.name, partitions }] };
+      const answer = await this.reading.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
+      const end = answer.topics[0]?.partitions[0];
+      if (end === undefined) return null;
+      refuseError(end.errorCode, `partition ${this.name}`);
+      return end.leaderEpoch === epoch && end.endOffset >= endOffset;
+    });
+  }
+
+  private fetch(offset: number, lastFetchedEpoch: number, endOffset: number): Promise<Uint8Array> {
+    const { client, fetchBytes } = this.reading;
+    const { partition, topic } = this;
+    return this.askLeader(async (node, currentLeaderEpoch) => {
+      const place = { partition, currentLeaderEpoch, lastFetchedEpoch, fetchOffset: BigInt(offset) };
+      const topics = [{ topicId: topic.id, partitions: [{ ...place, partitionMaxBytes: fetchBytes }] }];
+      const request = {
+        replicaId: readerId.comparer,
+        maxWaitMs: fetchWaitMs,
+        minBytes: 1,
+        maxBytes: fetchBytes,
+        topics,
+      };
+      const answer = await client.call(apiKey.Fetch, request, { node, newestVersion: fetchVersion, timeoutMs: 20_000 });
+      refuseError(answer.errorCode, `partition ${this.name}`);
+      const data = answer.responses[0]?.partitions[0];
+      // A broker that throttles a client answers without partitions.
+      if (data === undefined) return null;
+      if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) {
+        const [start] = await client.admin.offsets([{ topic: topic.name, partition, at: 'earliest' }]);
+        throw start!.offset > offset ? new StartMoved(start!.offset) : new LogCut();
+      }
+      refuseError(data.errorCode, `partition ${this.name} at offset ${offset}`);
+      if (data.divergingEpoch.epoch >= 0) throw new LogCut();
+      this.highWatermark = Math.max(this.highWatermark, Number(data.highWatermark));
+      if (data.records?.length) return data.records;
+      if (data.highWatermark < endOffset) throw new LogCut();
+      return null;
+    });
+  }
+
+  /**
+   * Any replica answers this kind of reader. Node and epoch are of one answer about the topic, so a node that accepts
+   * the epoch is the leader. Null from `ask` means: again.
+   */
+  private async askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
+    const { signal } = this.reading;
+    const untilMs = performance.now() + patienceMs;
+    for (let isFirst = true; ; isFirst = false) {
+      signal.throwIfAborted();
+      try {
+        if (!isFirst) await this.refresh();
+        const { leader, leaderEpoch } = this.topic.partitions[this.partition] ?? { leader: -1, leaderEpoch: -1 };
+        if (leader < 0) throw new KafkaError(errorCode.LEADER_NOT_AVAILABLE, `partition ${this.name}`);
+        const answer = await ask(leader, leaderEpoch);
+        if (answer !== null) return answer;
+        throw new KafkaError(errorCode.REQUEST_TIMED_OUT, `partition ${this.name}`, 'its leader sends no records');
+      } catch (error) {
+        if (!mayPass(error) || performance.now() > untilMs) throw error;
+      }
+      await sleep(pauseMs, undefined, { signal });
+    }
+  }
+
+  private async refresh(): Promise<void> {
+    const now = await this.reading.client.admin.findTopic(this.topic.name);
+    if (now?.id !== this.topic.id) throw new TopicGone();
+    this.topic = now;
+  }
+
+  private damaged(offset: number): CommandError {
+    const node = this.topic.partitions[this.partition]?.leader;
+    return new CommandError(`Node ${node} has a damaged batch in partition ${this.name} at offset ${offset}`);
+  }
+}
+
+/** Whether the same request may succeed when the cluster has settled. */
+export function mayPass(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE;
+  return error instanceof NoAnswer && error.isCutOff;
+}

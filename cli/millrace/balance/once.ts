@@ -1,0 +1,46 @@
+/** Balances a cluster once. */
+import { CommandError } from '../../kit/command-error.ts';
+import { batchesOf, leastMs } from './batches.ts';
+import { shortcomings, sizeText, stuckSentences, summaryText, timeText } from './explain.ts';
+import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
+import type { MovableCluster } from './movable-cluster.ts';
+import { Mover, type MoveSettings } from './mover.ts';
+import { planBalance } from './planner.ts';
+
+/** Topics may be created on a leaving broker while it is emptied, if it cannot be cordoned. */
+const mostPasses = 5;
+
+export interface RunSettings extends MoveSettings, BalanceGoals {
+  readonly sampleMs: number;
+}
+
+/** Throws CommandError for a leaving broker that the cluster does not know. */
+export function planFor(cluster: WeighedCluster, goals: BalanceGoals): BalancePlan {
+  const unknown = goals.leaving.find((id) => !cluster.brokers.some((broker) => broker.id === id));
+  if (unknown !== undefined) throw new CommandError(`The cluster has no broker ${unknown}.`);
+  return planBalance(cluster, goals);
+}
+
+export function planSummary({ moves }: BalancePlan, bytesPerSecond: number): string {
+  if (moves.length === 0) return 'Nothing to move.';
+  const ms = leastMs(batchesOf(moves, bytesPerSecond), bytesPerSecond);
+  return `${summaryText(moves)}${ms === 0 ? '' : `: at least ${timeText(ms)} at ${sizeText(bytesPerSecond)}/s`}.`;
+}
+
+/** Throws CommandError unless the leaving brokers are empty in the end. */
+export async function balanceOnce(cluster: MovableCluster, settings: RunSettings): Promise<void> {
+  const { say, leaving, sampleMs } = settings;
+  const mover = new Mover(cluster, settings);
+  await mover.finishEarlierRun(sampleMs);
+  if (sampleMs > 0) say(`Measuring the traffic for ${timeText(sampleMs)}.`);
+  let plan = planFor(await cluster.weigh(sampleMs), settings);
+  for (let pass = 0; pass < mostPasses; pass++) {
+    if (plan.stuck.length > 0) throw new CommandError(stuckSentences(plan.stuck).join('\n'));
+    if (pass > 0 && plan.moves.length === 0) return;
+    for (const line of [...shortcomings(plan), planSummary(plan, settings.bytesPerSecond)]) say(line);
+    await mover.carryOut(plan.moves);
+    if (leaving.length === 0) return;
+    plan = planBalance(await cluster.weigh(0), { ...settings, evensOut: false });
+  }
+  throw new CommandError(`New partitions keep coming to broker ${leaving.join(' or ')}.`);
+}

@@ -1,0 +1,46 @@
+/** What the commands that move partitions have in common. */
+import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
+import type { LiveCluster } from './live-cluster.ts';
+import type { RunSettings } from './once.ts';
+
+/** As the command line gives them. */
+export interface MoveFlags {
+  /** Bytes a second. */
+  readonly throttle: number;
+  /** Percent. */
+  readonly tolerance?: number;
+  /** Seconds. */
+  readonly sample: number;
+  /** Milliseconds. */
+  readonly slowestAnswer?: number;
+  readonly without?: readonly number[];
+}
+
+export const defaultTolerancePercent = 10;
+export const defaultSlowestAnswerMs = 1000;
+
+export function runSettings(flags: MoveFlags, signal: AbortSignal, say: (line: string) => void): RunSettings {
+  return {
+    bytesPerSecond: flags.throttle,
+    tolerance: (flags.tolerance ?? defaultTolerancePercent) / 100,
+    sampleMs: 1000 * flags.sample,
+    slowestAnswerMs: flags.slowestAnswer ?? defaultSlowestAnswerMs,
+    leaving: flags.without ?? [],
+    evensOut: true,
+    signal,
+    say,
+  };
+}
+
+/** Ctrl-C, SIGTERM and SIGHUP let the work clean up; a second Ctrl-C or SIGTERM ends the process at once. */
+export async function interruptibly(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  using signals = new CommandSignals();
+  using hangUp = new HangUpSignal();
+  await work(AbortSignal.any([signals.signal, hangUp.signal]));
+}
+
+export async function warnOfOwnThrottles(cluster: LiveCluster, say: (line: string) => void): Promise<void> {
+  for (const id of await cluster.ownThrottles()) {
+    say(`Broker ${id} has a replication throttle already. It stays, and holds there in place of --throttle.`);
+  }
+}

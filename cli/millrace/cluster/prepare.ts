@@ -1,0 +1,157 @@
+/** The files of a local cluster: a properties file and a formatted directory for each node. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DirectoryLockError, lockDirectories } from '#engine/io/directory-lock.ts';
+import { SystemRandom } from '#engine/io/random.ts';
+import { randomDirectoryId, randomUuid } from '#engine/protocol/uuid.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { readBrokerConfig } from '../../kit/properties-file.ts';
+import { parseStorageArguments } from '../../kit/storage/arguments.ts';
+import { format, type RunAs } from '../../kit/storage/format.ts';
+import { planFormat } from '../../kit/storage/format-plan.ts';
+import {
+  type ClusterShape,
+  clusterLimits,
+  initialControllers,
+  type LocalNode,
+  layOut,
+  layoutProperties,
+} from './layout.ts';
+
+/** Facts that must not change while there is data; they are kept in `cluster.json`. */
+export interface ClusterFacts {
+  readonly clusterId: string;
+  readonly shape: ClusterShape;
+  /** The ids of the controllers' directories, by node id. */
+  readonly directoryIds: Readonly<Record<string, string>>;
+}
+
+export interface PreparedNode extends LocalNode {
+  readonly file: string;
+  readonly directory: string;
+}
+
+export interface PreparedCluster {
+  readonly clusterId: string;
+  readonly nodes: readonly PreparedNode[];
+  /** Whether there was data already. */
+  readonly isOld: boolean;
+}
+
+const defaults: ClusterShape = { brokers: 3, controllers: 0, basePort: 9092 };
+const factsFile = 'cluster.json';
+
+export interface PrepareOptions {
+  readonly directory: string;
+  readonly clean: boolean;
+  readonly asked: Partial<ClusterShape>;
+  readonly overrides: readonly (readonly [string, string])[];
+  /** Additional or changed properties of a node, for tests that stand between the nodes. */
+  readonly change?: (node: LocalNode) => Readonly<Record<string, string>>;
+}
+
+/** Writes the missing files; an existing cluster is continued. Throws CommandError. */
+export async function prepareCluster(options: PrepareOptions): Promise<PreparedCluster> {
+  const { directory } = options;
+  const path = join(directory, factsFile);
+  if (options.clean) await removeCluster(directory, path);
+  mkdirSync(directory, { recursive: true });
+  const old = existsSync(path) ? readFacts(path) : null;
+  const facts = old === null ? newFacts(options.asked) : unchanged(old, options.asked, directory);
+  // Written before anything is formatted, so that the next start can complete an interrupted formatting.
+  writeFileSync(`${path}.new`, `${JSON.stringify(facts, null, 2)}\n`);
+  renameSync(`${path}.new`, path);
+  const nodes = layOut(facts.shape);
+  const prepared: PreparedNode[] = [];
+  for (const node of nodes) prepared.push(await prepareNode(node, nodes, facts, options));
+  return { clusterId: facts.clusterId, nodes: prepared, isOld: old !== null };
+}
+
+async function prepareNode(
+  node: LocalNode,
+  nodes: readonly LocalNode[],
+  facts: ClusterFacts,
+  options: PrepareOptions,
+): Promise<PreparedNode> {
+  const name = `node-${node.nodeId}`;
+  const directory = join(options.directory, name);
+  const file = join(options.directory, `${name}.properties`);
+  const properties = {
+    ...layoutProperties(node, nodes, directory),
+    ...Object.fromEntries(options.overrides),
+    ...options.change?.(node),
+  };
+  const lines = Object.entries(properties).map(([key, value]) => `${key}=${value.replaceAll('\\', '\\\\')}\n`);
+  writeFileSync(file, lines.join(''));
+  const voters = initialControllers(
+    nodes,
+    new Map(Object.entries(facts.directoryIds).map(([id, uuid]) => [+id, uuid])),
+  );
+  const how = node.isController ? ['--initial-controllers', voters] : ['--no-initial-controllers'];
+  await formatNode(file, facts.clusterId, how);
+  return { ...node, file, directory };
+}
+
+/** Formats the directories of a node that are not formatted yet, with flags of `kafka-storage.sh format`. Throws CommandError. */
+export async function formatNode(
+  file: string,
+  clusterId: string,
+  flags: readonly string[],
+  runAs?: RunAs,
+): Promise<void> {
+  const args = parseStorageArguments(['format', '-t', clusterId, '-c', file, ...flags]);
+  const config = readBrokerConfig(file);
+  await format(config, planFormat(config, args), true, () => {}, runAs);
+}
+
+/** Empties a directory only if it holds one of our clusters, and that is not running. */
+async function removeCluster(directory: string, facts: string): Promise<void> {
+  if (!existsSync(directory)) return;
+  if (!existsSync(facts)) throw new CommandError(`${directory} holds no ${factsFile}: it is not removed`);
+  const nodes = layOut(readFacts(facts).shape).map(({ nodeId }) => join(directory, `node-${nodeId}`));
+  const locks = await lockDirectories(nodes.filter((node) => existsSync(node))).catch((error: unknown) => {
+    if (!(error instanceof DirectoryLockError)) throw error;
+    throw new CommandError(`${error.message}: it is not removed`);
+  });
+  rmSync(directory, { recursive: true });
+  for (const lock of locks) await lock.release();
+}
+
+function newFacts(asked: Partial<ClusterShape>): ClusterFacts {
+  const shape = { ...defaults, ...asked };
+  if (shape.brokers + shape.controllers > clusterLimits.nodes) {
+    throw new CommandError(`more than ${clusterLimits.nodes} nodes`);
+  }
+  const random = new SystemRandom();
+  const controllers = layOut(shape).filter(({ isController }) => isController);
+  const directoryIds = controllers.map(({ nodeId }) => [nodeId, randomDirectoryId(random)]);
+  return { clusterId: randomUuid(random), shape, directoryIds: Object.fromEntries(directoryIds) };
+}
+
+function readFacts(path: string): ClusterFacts {
+  try {
+    const facts = JSON.parse(readFileSync(path, 'utf8')) as ClusterFacts;
+    const numbers = [facts.shape.brokers, facts.shape.controllers, facts.shape.basePort];
+    if (!numbers.every((value) => Number.isSafeInteger(value) && value >= 0 && value < 65_536)) {
+      throw new Error('the shape is not numbers');
+    }
+    if (facts.shape.brokers + facts.shape.controllers > clusterLimits.nodes) throw new Error('too many nodes');
+    return facts;
+  } catch (error) {
+    throw new CommandError(`${path} cannot be read: ${(error as Error).message}`);
+  }
+}
+
+function unchanged(facts: ClusterFacts, asked: Partial<ClusterShape>, directory: string): ClusterFacts {
+  const flags = { brokers: '--nodes', controllers: '--controllers', basePort: '--base-port' } as const;
+  for (const key of ['brokers', 'controllers', 'basePort'] as const) {
+    const value = asked[key];
+    if (value !== undefined && value !== facts.shape[key]) {
+      throw new CommandError(
+        `The cluster in ${directory} was made with ${flags[key]} ${facts.shape[key]}, not ${value}: ` +
+          'use that, another --dir, or --clean to start again without data.',
+      );
+    }
+  }
+  return facts;
+}

@@ -1,0 +1,39 @@
+import { join } from 'node:path';
+import { installation } from '../../kit/installation.ts';
+import type { ClusterArguments } from './options.ts';
+import { prepareCluster } from './prepare.ts';
+import { ClusterProcesses } from './run.ts';
+
+const stopTimeoutMs = 60_000;
+
+/** Formats and starts a cluster on this machine, and stops it on Ctrl-C. Answers the exit status. Throws CommandError. */
+export async function startCluster(options: ClusterArguments, say: (line: string) => void): Promise<number> {
+  // The nodes write into pipes, but their lines are shown on a terminal.
+  if (process.stdout.isTTY) process.env.MILLRACE_LOG_FORMAT ??= 'text';
+  const prepared = await prepareCluster(options);
+  const { nodes, clusterId, isOld } = prepared;
+  say(`${isOld ? 'going on with' : 'formatted'} cluster ${clusterId} of ${nodes.length} nodes in ${options.directory}`);
+  for (const { nodeId, isBroker, isController, port, controllerPort } of nodes) {
+    const places = [
+      ...(isBroker ? [`broker 127.0.0.1:${port}`] : []),
+      ...(isController ? [`controller 127.0.0.1:${controllerPort}`] : []),
+    ];
+    say(`node ${nodeId}: ${places.join(', ')}`);
+  }
+  const cluster = new ClusterProcesses(prepared, {
+    command: ({ file }) => [process.execPath, join(installation, 'bin/millrace.js'), file],
+    serves: (line) => line.includes('serving on '),
+    say,
+    stopTimeoutMs,
+  });
+  process.on('SIGINT', () => void cluster.stop());
+  process.on('SIGTERM', () => void cluster.stop());
+  // The terminal is gone. It may say so twice, which must not count as a second Ctrl-C.
+  process.once('SIGHUP', () => {
+    process.on('SIGHUP', () => {});
+    void cluster.stop();
+  });
+  process.on('exit', () => cluster.kill());
+  cluster.start();
+  return cluster.ended;
+}

@@ -1,0 +1,94 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { PlaceFlags } from '../backup/place-commands.ts';
+import { type Context, wholeNumber } from '../context.ts';
+import { parseRate } from './balance.ts';
+
+const unitsMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+/** Timers end at 24 days. */
+const longestIntervalMs = 24 * 86_400_000;
+
+function parseSpan(text: string, mostMs = Number.MAX_SAFE_INTEGER): number {
+  const [, digits, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text.trim()) ?? [];
+  const ms = Number(digits) * (unitsMs[unit] ?? 0);
+  if (ms > mostMs) throw new InvalidArgumentError(`"${text}" is more than ${mostMs / unitsMs.d!}d.`);
+  if (ms > 0) return ms;
+  throw new InvalidArgumentError(`"${text}" is not a span of time such as 30s, 15m, 12h or 7d.`);
+}
+
+function parseSegmentSize(text: string): number {
+  const bytes = parseRate(text);
+  if (bytes <= 2 ** 30) return bytes;
+  throw new InvalidArgumentError(`"${text}" is more than 1GiB.`);
+}
+
+export function parseTopics(text: string, earlier: readonly string[] = []): string[] {
+  const names = text.split(',').map((name) => name.trim());
+  const wrong = names.find((name) => !/^[\w.-]{0,249}(\*[\w.-]{0,249}){0,2}$/.test(name) || name === '');
+  if (wrong === undefined) return [...new Set([...earlier, ...names])];
+  throw new InvalidArgumentError(`"${wrong}" is not the name of a topic, with * at most twice.`);
+}
+
+function parseListener(text: string): { host: string; port: number } {
+  const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(text) ?? [];
+  if (host === undefined) throw new InvalidArgumentError(`"${text}" is not of the form HOST:PORT.`);
+  return { host, port: wholeNumber(1, 65_535)(port!) };
+}
+
+const words = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(',')];
+
+function withPlace(command: Command, flag: '--to' | '--from'): Command {
+  const place = new Option(`${flag} <place>`, 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
+  return command
+    .addOption(place.makeOptionMandatory())
+    .option('--config <file>', "a broker's properties: endpoint and keys of S3, and where its tiered storage is");
+}
+
+export function addCreate(backup: Command, context: Context): void {
+  const segmentSize = new Option('--segment-size <bytes>', 'memory holds two segments for each partition being copied');
+  withPlace(backup.command('create'), '--to')
+    .description('back up the running cluster; only what is new since the last backup is copied')
+    .option('--topics <a,b>', 'only these topics and the offsets in them; * stands for any text', parseTopics)
+    .option('--every <span>', 'keep running, and back up every 15m, 1h …', (text) => parseSpan(text, longestIntervalMs))
+    .option('--full', 'copy everything anew')
+    .option('--throttle <bytes>', 'read no more in a second, such as 50MB', parseRate)
+    .option('--parallel <count>', 'partitions that are copied at a time', wholeNumber(1, 256), 4)
+    .addOption(segmentSize.argParser(parseSegmentSize).default(32 * 2 ** 20, '32MiB'))
+    .option('--metrics <host:port>', 'serve /metrics for Prometheus', parseListener)
+    .option('--metrics-file <file>', "write the metrics to a file, for node_exporter's textfile collector")
+    .option('--late-after <span>', 'the age that raises the alert (default: three times --every, or 26h)', (text) =>
+      parseSpan(text),
+    )
+    .action(async (_options: object, command: Command) => {
+      await (await import('../backup/create-command.ts')).create(command, context);
+    });
+}
+
+export function addUpkeep(backup: Command, context: Context): void {
+  const load = () => import('../backup/place-commands.ts');
+  const flagsOf = (command: Command) => command.optsWithGlobals<PlaceFlags>();
+
+  withPlace(backup.command('list [id]'), '--from')
+    .description('the backups in a place, or the topics of one')
+    .action(async (id: string | undefined, _options: object, command: Command) => {
+      await (await load()).list(id, flagsOf(command), context);
+    });
+
+  withPlace(backup.command('verify [id]'), '--from')
+    .description('read a backup back, the newest by default, and check its checksums and offsets')
+    .option('--all', 'every backup')
+    .action(async (id: string | undefined, _options: object, command: Command) => {
+      await (await load()).verify(id, flagsOf(command), context);
+    });
+
+  withPlace(backup.command('prune'), '--from')
+    .description('remove the backups that no --keep option keeps, and what interrupted backups have left')
+    .option('--keep-last <count>', 'keep so many of the newest', wholeNumber(1))
+    .option('--keep-within <span>', 'keep those of the last 48h, 7d …', (text) => parseSpan(text))
+    .option('--keep-daily <count>', 'keep the last one of each of so many days', wholeNumber(1))
+    .option('--remove <ids>', 'remove these backups in any case', words)
+    .option('--unpin <pins>', 'remove these pins: no restored cluster reads their backups any more', words)
+    .option('--dry-run', 'only show what would be removed')
+    .action(async (_options: object, command: Command) => {
+      await (await load()).prune(flagsOf(command), context);
+    });
+}

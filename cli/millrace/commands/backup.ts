@@ -1,0 +1,12 @@
+import type { Command } from 'commander';
+import type { Context } from '../context.ts';
+import { addCreate, addUpkeep } from './backup-commands.ts';
+import { addRestore } from './restore.ts';
+
+/** Each function adds a subcommand, and loads the code behind it only when that runs. */
+const subcommands: readonly ((backup: Command, context: Context) => void)[] = [addCreate, addUpkeep, addRestore];
+
+export function addBackup(program: Command, context: Context): void {
+  const backup = program.command('backup').description('backups of a running cluster, in a bucket or a directory');
+  for (const add of subcommands) add(backup, context);
+}

@@ -1,0 +1,133 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { CommandError } from '../../kit/command-error.ts';
+import { balanceAlways } from '../balance/always.ts';
+import { amountText, moveSentence, shortcomings } from '../balance/explain.ts';
+import { type BalancePlan, copiedBytes, measures } from '../balance/model.ts';
+import { balanceOnce, planFor, planSummary } from '../balance/once.ts';
+import {
+  defaultSlowestAnswerMs,
+  defaultTolerancePercent,
+  type MoveFlags,
+  runSettings,
+  warnOfOwnThrottles,
+} from '../balance/session.ts';
+import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
+import { withCluster } from './with-cluster.ts';
+
+const daySeconds = 86_400;
+const rateLimits = { least: 1e3, most: 1e12 };
+
+/** Bytes a second: `50MB`, `1.5 GiB/s`, `20000000`. */
+export function parseRate(text: string): number {
+  const [, digits, prefix = '', binary] = /^(\d+(?:\.\d+)?) ?(?:([kmg])(i)?)?b?(?:\/s)?$/i.exec(text.trim()) ?? [];
+  const rate =
+    Number(digits) * (binary === undefined ? 1000 : 1024) ** ['', 'k', 'm', 'g'].indexOf(prefix.toLowerCase());
+  if (rate >= rateLimits.least && rate <= rateLimits.most) return Math.round(rate);
+  throw new InvalidArgumentError(`"${text}" is not a number of bytes from 1kB to 1000GB, such as 50MB.`);
+}
+
+function parseIds(text: string, earlier: readonly number[] = []): number[] {
+  return [...earlier, ...text.split(',').map((id) => wholeNumber(0)(id.trim()))];
+}
+
+function withMeasuring(command: Command, sampleSeconds: number): Command {
+  const throttle = new Option('--throttle <bytes>', 'what each broker may send and receive for moves in a second');
+  return command
+    .addOption(throttle.argParser(parseRate).default(50e6, '50MB'))
+    .option(
+      '--sample <seconds>',
+      'how long the traffic is measured; 0 leaves it out',
+      wholeNumber(0, 600),
+      sampleSeconds,
+    );
+}
+
+/** The options of every command that moves partitions. */
+export function withMoving(command: Command, sampleSeconds = 10): Command {
+  const help = 'moves slow down, then stop, while a broker takes longer to answer';
+  return withMeasuring(command, sampleSeconds).option(
+    '--slowest-answer <ms>',
+    help,
+    wholeNumber(1),
+    defaultSlowestAnswerMs,
+  );
+}
+
+export function withTolerance(command: Command): Command {
+  const help = 'how far a broker may be from its share';
+  return command.option('--tolerance <percent>', help, wholeNumber(1, 100), defaultTolerancePercent);
+}
+
+export function addBalance(program: Command, context: Context): void {
+  const balance = program
+    .command('balance')
+    .description('spread partitions over the brokers by disk, traffic and leaders');
+  const say = (line: string): void => context.say(line);
+  const log = (text: string): void => say(text.replace(/^/gm, `${new Date().toISOString()} `));
+  const without = ['--without <ids>', 'empty these brokers, separated by commas', parseIds] as const;
+
+  withTolerance(withMeasuring(balance.command('plan'), 10))
+    .description('show what would move, and why; changes nothing')
+    .option(...without)
+    .action((flags: MoveFlags, command: Command) =>
+      withCluster(context, command, { waitMs: null, say }, async (cluster, signal) => {
+        const { format } = command.optsWithGlobals<CommonOptions>();
+        const settings = runSettings(flags, signal, say);
+        if ((await cluster.glance([])).moving.size > 0) {
+          throw new CommandError('Partitions are being moved. A plan can be made when they have arrived.');
+        }
+        if (flags.sample > 0) context.streams.stderr.write(`Measuring the traffic for ${flags.sample} s.\n`);
+        const weighed = await cluster.weigh(settings.sampleMs);
+        if (signal.aborted) throw new CommandError('Interrupted.');
+        const plan = planFor(weighed, settings);
+        if (format === 'json') say(JSON.stringify(planJson(plan), null, 2));
+        else printPlan(context, plan, flags.throttle);
+        context.status = plan.stuck.length > 0 ? 1 : 0;
+      }),
+    );
+
+  withTolerance(withMoving(balance.command('run')))
+    .description('make a plan and carry it out; Ctrl-C stops it, and the same command continues')
+    .option(...without)
+    .action((flags: MoveFlags, command: Command) =>
+      withCluster(context, command, { waitMs: null, say }, (cluster, signal) =>
+        cluster.withLease(async () => {
+          await warnOfOwnThrottles(cluster, say);
+          await balanceOnce(cluster, runSettings(flags, signal, say));
+        }),
+      ),
+    );
+
+  withTolerance(withMoving(balance.command('auto'), 60))
+    .description('keep the cluster balanced until the command is stopped')
+    .option('--every <seconds>', 'the pause between two looks', wholeNumber(1, daySeconds), 300)
+    .action((flags: MoveFlags & { readonly every: number }, command: Command) =>
+      withCluster(context, command, { waitMs: null, say: log }, async (cluster, signal) => {
+        await warnOfOwnThrottles(cluster, log);
+        await balanceAlways(cluster, runSettings(flags, signal, log), 1000 * flags.every);
+      }),
+    );
+}
+
+function printPlan(context: Context, plan: BalancePlan, bytesPerSecond: number): void {
+  const rows = plan.brokers.map(({ id, before, after }): Row => {
+    const cells = measures.map((measure) => {
+      const [now, then] = [amountText(measure, before[measure]), amountText(measure, after[measure])];
+      return [measure, now === then ? now : `${now} -> ${then}`];
+    });
+    return { broker: id, ...Object.fromEntries(cells) };
+  });
+  for (const move of plan.moves) context.say(moveSentence(move));
+  if (plan.moves.length > 0) context.say('');
+  context.print(rows, 'table');
+  for (const line of ['', ...shortcomings(plan), planSummary(plan, bytesPerSecond)]) context.say(line);
+}
+
+/** `kafka-reassign-partitions.sh --execute` reads this too. */
+function planJson(plan: BalancePlan): object {
+  const partitions = plan.moves.map((move) => {
+    const { topic, partition, replicas: from } = move.of;
+    return { topic, partition, replicas: move.to, from, bytes: copiedBytes(move), why: moveSentence(move) };
+  });
+  return { version: 1, partitions, brokers: plan.brokers, warnings: shortcomings(plan) };
+}

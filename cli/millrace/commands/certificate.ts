@@ -1,0 +1,76 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { CommandError } from '../../kit/command-error.ts';
+import { type Credentials, makeAuthority, makeCertificate } from '../certificates/issue.ts';
+import type { Context } from '../context.ts';
+
+interface CertificateOptions {
+  readonly directory: string;
+}
+
+const authority = 'authority';
+const readableByOwner = 0o600;
+
+export function addCertificate(program: Command, context: Context): void {
+  const group = program
+    .command('certificate')
+    .description('make certificates to try out TLS: for an authority, nodes and clients')
+    .option('-d, --directory <directory>', 'directory of the certificates and their authority', 'certificates')
+    .configureHelp({ showGlobalOptions: false })
+    .addHelpText(
+      'after',
+      '\nThe first certificate makes the authority too. Both commands print the settings that use it.',
+    );
+  group
+    .command('node <hosts...>')
+    .description('make a certificate for a node, with all its host names and addresses')
+    .action((hosts: readonly string[], _options: object, command: Command) => {
+      const files = issue(command.optsWithGlobals<CertificateOptions>().directory, hosts[0]!, hosts);
+      context.say(`# for the properties of the node\n${settings(files)}`);
+    });
+  group
+    .command('client <name>')
+    .description('make a certificate for a client, for listeners with ssl.client.auth=required')
+    .action((name: string, _options: object, command: Command) => {
+      const files = issue(command.optsWithGlobals<CertificateOptions>().directory, name, []);
+      context.say(`# for --command-config and other clients; the user is User:CN=${name}\nsecurity.protocol=SSL`);
+      context.say(settings(files));
+    });
+}
+
+interface Files {
+  readonly keyStore: string;
+  readonly trustStore: string;
+}
+
+/** Writes a file with a private key and its certificate. Throws CommandError if the file exists. */
+function issue(directory: string, name: string, hosts: readonly string[]): Files {
+  if (!/^[\w@.:-]+$/.test(name) || name === authority) throw new CommandError(`"${name}" cannot be the name of a file`);
+  const keyStore = resolve(directory, `${name.replaceAll(':', '_')}.pem`);
+  if (existsSync(keyStore)) throw new CommandError(`${keyStore} exists already`);
+  mkdirSync(directory, { recursive: true });
+  const { key, certificate } = makeCertificate(authorityIn(directory), name, hosts);
+  writeFileSync(keyStore, `${key}${certificate}`, { mode: readableByOwner });
+  return { keyStore, trustStore: resolve(directory, `${authority}.pem`) };
+}
+
+function authorityIn(directory: string): Credentials {
+  const [certificatePath, keyPath] = [join(directory, `${authority}.pem`), join(directory, `${authority}.key`)];
+  if (existsSync(keyPath)) {
+    return { key: readFileSync(keyPath, 'utf8'), certificate: readFileSync(certificatePath, 'utf8') };
+  }
+  const made = makeAuthority('Authority of a Millrace trial');
+  writeFileSync(keyPath, made.key, { mode: readableByOwner });
+  writeFileSync(certificatePath, made.certificate);
+  return made;
+}
+
+function settings({ keyStore, trustStore }: Files): string {
+  return [
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${keyStore}`,
+    'ssl.truststore.type=PEM',
+    `ssl.truststore.location=${trustStore}`,
+  ].join('\n');
+}

@@ -1,0 +1,93 @@
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { didYouMean } from '../../../engine/base/similar-word.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult } from '../../../engine/protocol/generated/describe-configs-response.js';
+import { CommandError } from '../../kit/command-error.ts';
+import { type Context, collect, keyAndValue, type Row } from '../context.ts';
+
+/** The types of resources in DescribeConfigs and IncrementalAlterConfigs. */
+const resourceTypes = { topic: 2, broker: 4, group: 32 } as const;
+type Kind = keyof typeof resourceTypes;
+const operations = { set: 0, delete: 1 } as const;
+/** Where a value that is not the default comes from. */
+const defaultSource = 5;
+/** The type of a setting that the broker does not know. */
+const unknownType = 0;
+
+interface Resource {
+  readonly kind: Kind;
+  readonly name: string;
+}
+
+interface ConfigOptions {
+  readonly all?: true;
+  readonly set?: readonly string[];
+  readonly unset?: readonly string[];
+}
+
+export function addConfig(program: Command, context: Context): void {
+  program
+    .command('config <kind> <name>')
+    .description('show or change the settings of a topic, a broker or a group')
+    .option('-a, --all', 'settings with their default values too')
+    .option('--set <key=value>', 'change a setting; may be given several times', collect)
+    .option('--unset <key>', 'return a setting to its default; may be given several times', collect)
+    .action(async (kind: string, name: string, options: ConfigOptions, command: Command) => {
+      if (!Object.hasOwn(resourceTypes, kind)) {
+        throw new CommandError(`"${kind}" has no settings: topic, broker or group is expected`);
+      }
+      const resource = { kind: kind as Kind, name };
+      await context.withClient(command, async (client, { format }) => {
+        await change(client, resource, options);
+        const settings = await describe(client, resource);
+        context.print(rowsOf(settings, options.all === true), format);
+        const given = (options.set ?? []).map((each) => keyAndValue(each)[0]);
+        for (const warning of unknownAmong(given, settings)) context.streams.stderr.write(`${warning}\n`);
+      });
+    });
+}
+
+/** Requests about a broker's own settings go to that broker. */
+function target({ kind, name }: Resource): { readonly node?: number } {
+  return kind === 'broker' && /^\d+$/.test(name) ? { node: Number(name) } : {};
+}
+
+async function change(client: Client, resource: Resource, { set = [], unset = [] }: ConfigOptions): Promise<void> {
+  const configs = [
+    ...set.map(keyAndValue).map(([name, value]) => ({ name, value, configOperation: operations.set })),
+    ...unset.map((name) => ({ name, value: null, configOperation: operations.delete })),
+  ];
+  if (configs.length === 0) return;
+  const { kind, name: resourceName } = resource;
+  const resources = [{ resourceType: resourceTypes[kind], resourceName, configs }];
+  const answer = await client.call(apiKey.IncrementalAlterConfigs, { resources }, target(resource));
+  for (const each of answer.responses) refuseError(each.errorCode, `${kind} ${resourceName}`, each.errorMessage);
+}
+
+async function describe(client: Client, resource: Resource): Promise<DescribeConfigsResourceResult[]> {
+  const { kind, name: resourceName } = resource;
+  const resources = [{ resourceType: resourceTypes[kind], resourceName, configurationKeys: null }];
+  const { results } = await client.call(apiKey.DescribeConfigs, { resources }, target(resource));
+  return results.flatMap(({ errorCode, errorMessage, configs }) => {
+    refuseError(errorCode, `${kind} ${resourceName}`, errorMessage);
+    return configs;
+  });
+}
+
+function rowsOf(settings: readonly DescribeConfigsResourceResult[], withDefaults: boolean): Row[] {
+  return settings
+    .filter(({ configSource }) => withDefaults || configSource !== defaultSource)
+    .map(({ name, value, isSensitive, configSource }) => {
+      return { setting: name, value: isSensitive ? '(hidden)' : value, isDefault: configSource === defaultSource };
+    });
+}
+
+/** Brokers keep settings that they do not know. */
+function unknownAmong(given: readonly string[], settings: readonly DescribeConfigsResourceResult[]): string[] {
+  const known = settings.filter(({ configType }) => configType !== unknownType).map(({ name }) => name);
+  return settings
+    .filter(({ name, configType }) => configType === unknownType && given.includes(name))
+    .map(({ name }) => `warning: the broker keeps ${name}, but knows no such setting${didYouMean(name, known)}`);
+}

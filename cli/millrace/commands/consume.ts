@@ -1,0 +1,132 @@
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import type { IsolationLevel, Place } from '../../../client/list-offsets.ts';
+import type { ReadRecord } from '../../../client/read-records.ts';
+import type { RecordReader } from '../../../client/reader.ts';
+import { ByteOutput } from '../../kit/byte-output.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { type CommonOptions, type Context, wholeNumber } from '../context.ts';
+import { recordJson } from './record-json.ts';
+
+interface ConsumeOptions {
+  readonly from: string;
+  readonly partition?: number;
+  readonly count?: number;
+  readonly follow?: true;
+  readonly group?: string;
+  readonly keys?: true;
+  readonly committed?: true;
+}
+
+/** How long a read waits for records before it is asked whether the end was reached. */
+const waitMs = 200;
+/** Other members have it all, or the brokers cannot serve groups: the user should know. */
+const slowGroupMs = 10_000;
+
+export function addConsume(program: Command, context: Context): void {
+  program
+    .command('consume <topic>')
+    .description('print the records of a topic, a line each, up to its present end')
+    .option('--from <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z', 'earliest')
+    .option('-p, --partition <number>', 'only this partition', wholeNumber(0))
+    .option('-n, --count <number>', 'end after so many records', wholeNumber(1))
+    .option('-f, --follow', 'go on with new records until Ctrl-C')
+    .option('-g, --group <name>', 'read as a member of this group, from where it has committed')
+    .option('-k, --keys', 'print keys too, with a tab behind them')
+    .option('--committed', 'leave out records of transactions that were aborted or are still open')
+    .action(async (topic: string, options: ConsumeOptions, command: Command) => {
+      await context.withClient(command, (client, common) => consume(client, topic, options, common, context));
+    });
+}
+
+async function consume(
+  client: Client,
+  topic: string,
+  options: ConsumeOptions,
+  { format }: CommonOptions,
+  context: Context,
+): Promise<void> {
+  await using reader = await openReader(client, topic, options);
+  using output = new ByteOutput(context.streams.stdout);
+  const encode = encoder(format, options.keys === true);
+  const stop = new AbortController();
+  const interrupt = (): void => stop.abort();
+  process.once('SIGINT', interrupt);
+  try {
+    const ends = options.follow === true ? null : await endsOf(client, topic, isolationOf(options));
+    let left = options.count ?? Number.POSITIVE_INFINITY;
+    const lateMs = performance.now() + slowGroupMs;
+    let isTold = options.group === undefined;
+    while (left > 0 && !stop.signal.aborted && !output.isClosed && !(ends !== null && hasReached(reader, ends))) {
+      const records = await reader.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
+      if (!isTold && reader.assigned.length === 0 && performance.now() > lateMs) {
+        isTold = true;
+        context.streams.stderr.write(`group ${options.group} has given this reader no partitions yet; still waiting\n`);
+      }
+      // Records that came after the start are left to the next call.
+      const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
+      await output.write(due.flatMap(encode));
+      left -= due.length;
+    }
+  } finally {
+    process.off('SIGINT', interrupt);
+  }
+}
+
+async function openReader(client: Client, topic: string, options: ConsumeOptions): Promise<RecordReader> {
+  const { group, partition, from: start } = options;
+  const isolation = isolationOf(options);
+  const { partitions } = await client.admin.topic(topic);
+  if (partition !== undefined && !partitions.some((each) => each.partition === partition)) {
+    throw new CommandError(`${topic} has no partition ${partition}: it has 0 to ${partitions.length - 1}`);
+  }
+  const place = placeOf(start);
+  if (group !== undefined) {
+    if (typeof place === 'number')
+      throw new CommandError('--group goes on where it has committed: --from takes no offset');
+    return client.reader({ topics: [topic], group, from: place, isolation });
+  }
+  const own = partitions.filter((each) => partition === undefined || each.partition === partition);
+  const from = own.map((each) => ({ topic, partition: each.partition, from: place }));
+  return client.reader({ partitions: from, isolation });
+}
+
+/** Throws CommandError. */
+export function placeOf(text: string): Place | number {
+  if (text === 'earliest' || text === 'latest') return text;
+  if (/^\d+$/.test(text)) return Number(text);
+  const timestampMs = Date.parse(text);
+  if (Number.isNaN(timestampMs)) {
+    throw new CommandError(`"${text}" is no place in a topic: earliest, latest, an offset or a time is expected`);
+  }
+  return { timestampMs };
+}
+
+function isolationOf({ committed }: ConsumeOptions): IsolationLevel {
+  return committed === true ? 'read_committed' : 'read_uncommitted';
+}
+
+async function endsOf(client: Client, topic: string, isolation: IsolationLevel): Promise<ReadonlyMap<number, number>> {
+  const { partitions } = await client.admin.topic(topic);
+  const questions = partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const }));
+  return new Map(
+    (await client.admin.offsets(questions, isolation)).map(({ partition, offset }) => [partition, offset]),
+  );
+}
+
+function hasReached(reader: RecordReader, ends: ReadonlyMap<number, number>): boolean {
+  const { assigned, positions } = reader;
+  if (assigned.length === 0 || positions.length < assigned.length) return false;
+  return positions.every(({ partition, offset }) => offset >= (ends.get(partition) ?? 0));
+}
+
+type Encode = (record: ReadRecord) => readonly Uint8Array[];
+
+const newline = Buffer.from('\n');
+const tab = Buffer.from('\t');
+const nothing = Buffer.alloc(0);
+
+function encoder(format: CommonOptions['format'], withKeys: boolean): Encode {
+  if (format === 'json') return (record) => [Buffer.from(`${recordJson(record)}\n`)];
+  return ({ key, value }) => [...(withKeys ? [key ?? nothing, tab] : []), value ?? nothing, newline];
+}

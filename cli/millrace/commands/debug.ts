@@ -1,0 +1,78 @@
+import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { CommandError, SettingsError } from '../../kit/command-error.ts';
+import { type Context, cellText, collect } from '../context.ts';
+import { Bundle } from '../debug-bundle/bundle.ts';
+import { addCluster, addPages } from '../debug-bundle/cluster-parts.ts';
+import { addNodeFiles, logTail, machineFacts } from '../debug-bundle/local-parts.ts';
+
+interface BundleOptions {
+  readonly out?: string;
+  readonly config?: readonly string[];
+  readonly log?: readonly string[];
+  readonly metrics?: readonly string[];
+}
+
+export function addDebug(program: Command, context: Context): void {
+  program
+    .command('debug')
+    .description('help with finding a fault')
+    .command('bundle')
+    .description('writes one file with the state of the cluster, for a bug report; it has no records and no secrets')
+    .option('--out <file>', 'a new .tar.gz file, or - for standard output (default: millrace-debug-TIME.tar.gz)')
+    .option('--config <file>', "a node's properties on this machine; adds them and a list of its files", collect)
+    .option('--log <file>', "a node's output on this machine; adds the end of it", collect)
+    .option('--metrics <url>', 'the metrics listener of a node that is no running broker', collect)
+    .action(async (options: BundleOptions, command: Command) => {
+      const { out = `millrace-debug-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz` } = options;
+      if (out === '-') {
+        const bundle = await gather(options, command, context);
+        context.streams.stdout.write(bundle.toArchive(Date.now()));
+        return tellMissing(bundle, context);
+      }
+      const file = create(out);
+      try {
+        const bundle = await gather(options, command, context);
+        writeFileSync(file, bundle.toArchive(Date.now()));
+        tellMissing(bundle, context);
+        context.say(`wrote ${out} with ${bundle.fileCount} parts. It names hosts, users, topics and groups.`);
+        if (options.log === undefined) context.say("It has no node's log: --log FILE adds one.");
+      } catch (error) {
+        rmSync(out);
+        throw error;
+      } finally {
+        closeSync(file);
+      }
+    });
+}
+
+function tellMissing(bundle: Bundle, context: Context): void {
+  for (const line of bundle.missingLines()) context.streams.stderr.write(`left out ${cellText(line)}\n`);
+}
+
+/** Made first, so that a wrong name is refused before the cluster is asked. */
+function create(path: string): number {
+  try {
+    return openSync(path, 'wx', 0o600);
+  } catch (error) {
+    throw new CommandError(
+      `Cannot create ${path}: ${(error as Error).message}. \`--out -\` writes to standard output.`,
+    );
+  }
+}
+
+async function gather(options: BundleOptions, command: Command, context: Context): Promise<Bundle> {
+  const { config = [], log = [], metrics = [] } = options;
+  const bundle = new Bundle();
+  await bundle.add('machine.json', machineFacts);
+  for (const [at, file] of config.entries()) await addNodeFiles(bundle, `config-${at + 1}`, file);
+  for (const [at, file] of log.entries()) await bundle.add(`log-${at + 1}.txt`, () => logTail(file));
+  await Promise.all(metrics.map((url, at) => addPages(bundle, `metrics-${at + 1}`, () => url)));
+  try {
+    await context.withClient(command, (client) => addCluster(bundle, client));
+  } catch (error) {
+    if (!(error instanceof CommandError) || error instanceof SettingsError) throw error;
+    bundle.missing.set('the cluster', error.message.split('\n')[0]!);
+  }
+  return bundle;
+}

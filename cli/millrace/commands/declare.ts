@@ -1,0 +1,50 @@
+import { type Command, Option } from 'commander';
+import { linesTo } from '../../kit/say.ts';
+import type { Context } from '../context.ts';
+import type { ApplyOptions } from '../declare/apply.ts';
+import { clusterLease } from '../lease/cluster-lease.ts';
+import { thisProcess } from '../lease/holder.ts';
+
+export function addDeclare(program: Command, context: Context): void {
+  const registry = new Option('--registry <url>', 'the schema registry').env('MILLRACE_REGISTRY');
+
+  program
+    .command('apply <files...>')
+    .description('give a cluster the topics, settings, ACLs, users, quotas and schemas that files declare')
+    .option('--dry-run', 'only show the difference, and have the cluster check it')
+    .option('--prune', 'also remove what the files lack, after a question')
+    .option(
+      '--prune-protected',
+      "with --prune, also remove this command's own user, super users and the brokers' users",
+    )
+    .option('-y, --yes', 'remove without the question')
+    .option('--set-secrets', 'write passwords and hidden settings even if the cluster has them')
+    .option('--secrets <folder>', "passwords of Strimzi's KafkaUser resources, as FOLDER/SECRET/KEY")
+    .addOption(registry)
+    .action(async (files: string[], { secrets }: { secrets?: string }, command: Command) => {
+      const { readFiles } = await import('../declare/read-files.ts');
+      const { apply } = await import('../declare/apply.ts');
+      const declared = readFiles(files, secrets);
+      const request = {
+        holder: thisProcess('apply'),
+        waitMs: null,
+        signal: new AbortController().signal,
+        say: linesTo(context.streams.stderr),
+      };
+      await context.withClient(command, (client, options) =>
+        apply(declared, client, options as ApplyOptions, context, clusterLease(client, request)),
+      );
+    });
+
+  program
+    .command('export')
+    .description('print a file for `apply` that declares what the cluster has')
+    .addOption(registry)
+    .action(async (own: { registry?: string }, command: Command) => {
+      const { sourcesOf } = await import('../declare/apply.ts');
+      const { exportText } = await import('../declare/kinds.ts');
+      await context.withClient(command, async (client, { format }) => {
+        context.streams.stdout.write(await exportText(sourcesOf(client, own.registry, context), format === 'json'));
+      });
+    });
+}

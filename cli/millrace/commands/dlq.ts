@@ -1,0 +1,169 @@
+import { isUtf8 } from 'node:buffer';
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import type { LetterPlace } from '../../../client/dead-letter-format.ts';
+import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
+import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../../client/dead-letters.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
+
+interface ListOptions {
+  readonly group?: string;
+  readonly limit: number;
+  readonly from?: string;
+}
+
+interface ReplayOptions {
+  readonly all?: true;
+  readonly group?: string;
+  readonly to?: string;
+  readonly again?: true;
+  readonly ignoreTimestamps?: true;
+  readonly dryRun?: true;
+}
+
+interface PurgeOptions {
+  readonly all?: true;
+  readonly replayed?: true;
+}
+
+type Format = CommonOptions['format'];
+
+/** A table shows so much of a message. */
+const messageLength = 80;
+/** A message names so many letters or topics, and a replay prints so many reasons. */
+const maxNamed = 20;
+
+export function addDlq(program: Command, context: Context): void {
+  const dlq = program.command('dlq').description('dead letters of share groups and retry topics');
+
+  dlq
+    .command('list [topic]')
+    .description('the dead-letter topics, or the letters of one: what failed, why and how often')
+    .option('-g, --group <group>', 'only the letters of this group')
+    .option('-n, --limit <count>', 'at most so many letters', wholeNumber(1), 100)
+    .option('--from <partition:offset>', 'begin with this letter')
+    .action(async (topic: string | undefined, options: ListOptions, command: Command) => {
+      const from = options.from === undefined ? undefined : placeOf(options.from);
+      await context.withClient(command, async (client, { format }) => {
+        if (topic === undefined) return listTopics(client, format, context);
+        const { letters, next } = await listDeadLetters(client, topic, { ...options, from });
+        context.print(
+          letters.map((letter) => letterRow(letter, format === 'table')),
+          format,
+        );
+        if (next !== null) context.streams.stderr.write(`there are more: --from ${placeText(next)}\n`);
+      });
+    });
+
+  dlq
+    .command('show <topic> <partition:offset>')
+    .description('one letter with its record; a record that the letter lacks is read from its source')
+    .action(async (topic: string, text: string, _options: object, command: Command) => {
+      const place = placeOf(text);
+      await context.withClient(command, (client, { format }) => show(client, topic, place, format, context));
+    });
+
+  dlq
+    .command('replay <topic> [partition:offset...]')
+    .description('send letters back, each once: to their retry topic, or to the partition of their share group')
+    .option('--all', 'all letters that were not sent back yet')
+    .option('-g, --group <group>', 'only the letters of this group')
+    .option('--to <topic>', 'send them to this topic, also if their own target is refused')
+    .option('--again', 'also letters that were sent back before')
+    .option('--ignore-timestamps', 'take the record at the source of a letter even if it is newer than the letter')
+    .option('--dry-run', 'only show the targets, and the letters that would be skipped')
+    .action(async (topic: string, places: string[], options: ReplayOptions, command: Command) => {
+      if (places.length > 0 === (options.all === true)) throw new CommandError('name either some letters or --all');
+      const only = options.all === true ? undefined : places.map(placeOf);
+      await context.withClient(command, async (client, { format }) => {
+        const { gone, skipped, targets, ...counts } = await replayDeadLetters(client, topic, { ...options, only });
+        const names = targets.map((each) => (format === 'json' ? each.topic : `${each.topic} (${each.count})`));
+        context.print([{ ...counts, gone: gone.length, skipped: skipped.length, targets: names }], format);
+        if (options.dryRun === true) context.streams.stderr.write('dry run: nothing was written\n');
+        reportSkipped([...skipped, ...gone], context);
+      });
+    });
+
+  dlq
+    .command('purge <topic>')
+    .description('delete letters')
+    .option('--all', 'all letters')
+    .option('--replayed', 'in each partition, the letters before the first one that was not sent back')
+    .action(async (topic: string, { all, replayed }: PurgeOptions, command: Command) => {
+      if (all === replayed) throw new CommandError('name either --all or --replayed');
+      await context.withClient(command, async (client, { format }) => {
+        context.print([{ deleted: await purgeDeadLetters(client, topic, { onlyReplayed: replayed }) }], format);
+      });
+    });
+}
+
+async function listTopics(client: Client, format: Format, context: Context): Promise<void> {
+  const { topics, denied } = await deadLetterTopics(client);
+  context.print(topics, format);
+  if (denied.length > 0) context.streams.stderr.write(`left out, because DescribeConfigs is denied: ${some(denied)}\n`);
+}
+
+function reportSkipped(letters: readonly SkippedLetter[], context: Context): void {
+  if (letters.length === 0) return;
+  const { stderr } = context.streams;
+  const byReason = [...Map.groupBy(letters, ({ reason }) => reason)];
+  for (const [reason, own] of byReason.slice(0, maxNamed)) {
+    stderr.write(`not sent back (${printable(reason)}): ${some(own.map(placeText))}\n`);
+  }
+  const others = byReason.slice(maxNamed).flatMap(([, own]) => own.map(placeText));
+  if (others.length > 0) stderr.write(`not sent back for other reasons: ${some(others)}\n`);
+  context.status = 1;
+}
+
+function some(names: readonly string[]): string {
+  const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
+  return `${names.slice(0, maxNamed).join(' ')}${more}`;
+}
+
+async function show(client: Client, topic: string, place: LetterPlace, format: Format, context: Context) {
+  const { letter, record } = await readDeadLetter(client, topic, place);
+  const row = {
+    ...letterRow(letter, false),
+    retryTopic: letter.retryTopic,
+    record: record === null ? 'gone' : letter.hasRecord ? 'in the letter' : 'at its source',
+    ...bytesCell('key', record?.key ?? null),
+    ...bytesCell('value', record?.value ?? null),
+    headers: (record?.headers ?? []).map(({ key, value }) => `${key}=${Buffer.from(value ?? []).toString()}`),
+  };
+  const rows = format === 'json' ? [row] : Object.entries(row).map(([field, value]) => ({ field, value }));
+  context.print(rows, format);
+}
+
+function bytesCell(name: string, bytes: Uint8Array | null): Row {
+  if (bytes === null) return { [name]: null };
+  const buffer = Buffer.from(bytes);
+  return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}Base64`]: buffer.toString('base64') };
+}
+
+function letterRow(letter: DeadLetter, isShort: boolean): Row {
+  const { source, message, target, refusal } = letter;
+  const isCut = isShort && message !== null && message.length > messageLength;
+  return {
+    letter: placeText(letter),
+    time: timeText(letter.timestampMs),
+    group: letter.group,
+    source: source === null ? null : `${source.topic} ${placeText(source)}`,
+    ...(isShort
+      ? { target: target !== null && refusal !== null ? `${target} (refused)` : target }
+      : { target, refusal }),
+    deliveries: letter.deliveryCount,
+    replayed: letter.replayedMs === null ? null : timeText(letter.replayedMs),
+    message: isCut ? `${message.slice(0, messageLength - 1)}…` : message,
+  };
+}
+
+/** Null for a timestamp that is no date. */
+const timeText = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
+const placeText = ({ partition, offset }: LetterPlace): string => `${partition}:${offset}`;
+
+function placeOf(text: string): LetterPlace {
+  const match = /^(\d{1,9}):(\d{1,15})$/.exec(text.trim());
+  if (match === null) throw new CommandError(`"${text}" names no letter: PARTITION:OFFSET is expected, such as 0:17`);
+  return { partition: Number(match[1]), offset: Number(match[2]) };
+}

@@ -1,0 +1,62 @@
+import { readFileSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { type Address, parseAddresses } from '../../../client/addresses.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { clientSettings } from '../../kit/connect.ts';
+import { installation } from '../../kit/installation.ts';
+import { readPropertiesFile, readPropertiesIfThere } from '../../kit/properties-file.ts';
+import { listProcesses, nodesAmong, selectNodes } from '../../kit/server/running-nodes.ts';
+import type { CommonOptions, Context } from '../context.ts';
+import type { PropertyLine } from '../doctor/advice.ts';
+import { examine, type Finding } from '../doctor/examine.ts';
+
+export function addDoctor(program: Command, context: Context): void {
+  program
+    .command('doctor [host:port]')
+    .description('why can I not connect? Walks the way of a client, and says what to change')
+    .action(async (address: string | undefined, _options: object, command: Command) => {
+      const { server, format, commandConfig } = command.optsWithGlobals<CommonOptions>();
+      const protection = commandConfig === undefined ? {} : clientSettings(readPropertiesFile(commandConfig));
+      const findings: Finding[] = [];
+      for await (const finding of examine(readAddress(address ?? server), placeOfAdvertised, protection)) {
+        findings.push(finding);
+        if (format === 'table') tell(context, finding);
+      }
+      if (format === 'json') context.say(JSON.stringify(findings, null, 2));
+      if (findings.every(({ isGood }) => isGood)) {
+        if (format === 'table') context.say('Clients on this machine can connect.');
+      } else context.status = 1;
+    });
+}
+
+function readAddress(text: string): Address {
+  try {
+    return parseAddresses(text)[0]!;
+  } catch (error) {
+    if (error instanceof RangeError) throw new CommandError(error.message);
+    throw error;
+  }
+}
+
+function tell(context: Context, { isGood, isWarning, what, advice }: Finding): void {
+  const mark = isWarning ? context.style('yellow', 'look ') : context.style('green', 'ok   ');
+  context.say(`${isGood ? mark : context.style('red', 'wrong')}  ${what}`);
+  if (advice !== undefined) context.say(advice.replace(/^/gm, '       '));
+}
+
+const advertised = /^\s*advertised\.listeners\s*[=:]/;
+
+/** Where a node that runs on this machine has its `advertised.listeners`; null for others. */
+function placeOfAdvertised(nodeId: number): PropertyLine | null {
+  const launcher = realpathSync(join(installation, 'bin/millrace.js'));
+  const nodes = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfThere), {
+    nodeId: String(nodeId),
+    role: undefined,
+  });
+  const file = nodes.length === 1 ? nodes[0]!.file : undefined;
+  if (file === undefined) return null;
+  const lines = readFileSync(file, 'utf8').split(/\r?\n/);
+  const index = lines.findLastIndex((line) => advertised.test(line));
+  return { file, line: index < 0 ? null : index + 1 };
+}

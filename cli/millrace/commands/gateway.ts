@@ -1,0 +1,166 @@
+import { type Command, Option } from 'commander';
+import { parseAddresses } from '../../../client/addresses.ts';
+import { connect } from '../../../client/client.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import type { ConnectSettings } from '../../../client/settings.ts';
+import { isLoopback } from '../../../engine/base/host-address.ts';
+import type { Logger } from '../../../engine/base/logger.ts';
+import { millraceVersion } from '../../../engine/coordinator/version.ts';
+import { jsonLogs } from '../../../engine/io/json-log.ts';
+import { KeyStoreError } from '../../../engine/io/tls/store-error.ts';
+import { httpAddress, parseGatewayListeners } from '../../../engine/metadata/config/http-listeners.ts';
+import { ConfigError } from '../../../engine/metadata/config/types.ts';
+import { httpListener } from '../../../engine/security/protocols.ts';
+import { tlsSettings } from '../../../engine/security/tls-settings.ts';
+import type { CertificateSource } from '../../../gateway/http/certificates.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { clientSettings } from '../../kit/connect.ts';
+import { readPropertiesFile } from '../../kit/properties-file.ts';
+import { CommandSignals } from '../../kit/stop-signals.ts';
+import type { CommonOptions, Context } from '../context.ts';
+
+interface GatewayCommandOptions extends CommonOptions {
+  readonly bootstrapServer?: string;
+  readonly listen: string;
+  readonly schemasTopic: string;
+  readonly allowedHosts?: string;
+  readonly allowAnonymous?: true;
+}
+
+export function addGateway(program: Command, context: Context): void {
+  program
+    .command('gateway')
+    .description('serve the schema registry and the REST proxy for any Kafka cluster, until stopped')
+    .option('--bootstrap-server <host:port>', 'brokers of the cluster (default: --server)')
+    .addOption(
+      new Option('--listen <urls>', 'http://host:port or https://host:port, several separated by commas').default(
+        'http://127.0.0.1:8081',
+      ),
+    )
+    .option('--schemas-topic <name>', 'the topic that holds the schemas', '_schemas')
+    .option('--allowed-hosts <names>', 'host names of a proxy in front, several separated by commas')
+    .option('--allow-anonymous', 'let other machines use the client certificate of --command-config without a login')
+    .action(async (_options: object, command: Command) => {
+      context.status = await serve(command.optsWithGlobals<GatewayCommandOptions>(), context);
+    });
+}
+
+async function serve(options: GatewayCommandOptions, context: Context): Promise<number> {
+  const { server, bootstrapServer = server, commandConfig, listen, schemasTopic, allowedHosts = '' } = options;
+  const properties = commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(commandConfig);
+  // Loaded only here, because other commands do not need the gateway's packages.
+  const { Gateway } = await import('../../../gateway/gateway.ts');
+  const { accessSettings } = await import('../../../gateway/access-settings.ts');
+  using signals = new CommandSignals();
+  const stopped = new Promise<void>((resolve) => {
+    signals.signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+  const listeners = listenersOf(listen);
+  refuseInvalid(bootstrapServer);
+  const access = accessSettings((key) => properties.get(key) ?? null);
+  const logger = loggerTo(context);
+  const settings = { clientId: 'millrace-gateway', ...clientSettings(properties), bootstrap: bootstrapServer };
+  const mechanisms = mechanismsOf(properties);
+  const allowed = namesIn(`${allowedHosts},${properties.get('millrace.http.allowed.hosts') ?? ''}`);
+  const hasCertificate =
+    settings.tls !== undefined && ['ssl.keystore.location', 'ssl.keystore.key'].some((key) => properties.has(key));
+  const lendsCertificate = hasCertificate && mechanisms.length === 0;
+  const isAllowed =
+    options.allowAnonymous ?? /^true$/i.test(properties.get('millrace.http.allow.anonymous')?.trim() ?? '');
+  if (mechanisms.length === 0) checkAnonymous(listeners, { lendsCertificate, isAllowed }, logger);
+  try {
+    await using gateway = await Gateway.start({
+      cluster: settings,
+      callers: { ...settings, logIn: undefined, mechanisms },
+      listeners,
+      hosts: { allowed, isOpen: lendsCertificate },
+      schemas: { name: schemasTopic, replicationFactor: 3 },
+      version: millraceVersion(),
+      logger,
+      access,
+      audit: access.auditLog === null ? undefined : jsonLogs(logger)(access.auditLog),
+      certificates: await certificatesIn(properties),
+    });
+    const addresses = listeners.map((each, index) => httpAddress(each, gateway.ports[index]!));
+    context.say(`schema registry and REST proxy of ${bootstrapServer} on ${addresses.join(', ')}`);
+    await Promise.race([stopped, warnIfAbsent(settings, context)]);
+    await stopped;
+  } catch (error) {
+    if (error instanceof KeyStoreError || (error as NodeJS.ErrnoException).syscall === 'listen')
+      throw new CommandError((error as Error).message);
+    throw error;
+  }
+  return 0;
+}
+
+/** Callers that do not authenticate act with the gateway's certificate, if it has one. Throws CommandError. */
+function checkAnonymous(
+  listeners: ReturnType<typeof listenersOf>,
+  { lendsCertificate, isAllowed }: { readonly lendsCertificate: boolean; readonly isAllowed: boolean },
+  logger: Logger,
+): void {
+  const rights = lendsCertificate ? "the rights of the gateway's client certificate" : 'the rights of User:ANONYMOUS';
+  const open = listeners.find(({ host }) => !isLoopback(host));
+  if (open !== undefined && lendsCertificate && !isAllowed) {
+    throw new CommandError(
+      `--listen has ${httpAddress(open, open.port)}, where other machines would get ${rights} without a login. Connect to a SASL listener, so that callers authenticate, or allow this with --allow-anonymous or millrace.http.allow.anonymous=true in --command-config`,
+    );
+  }
+  if (open !== undefined || lendsCertificate)
+    logger.warn({}, `callers do not authenticate: everybody who reaches the gateway has ${rights}`);
+}
+
+/** Those that the gateway shows to its callers. The keys without a listener's name are for its connections to brokers. */
+async function certificatesIn(properties: ReadonlyMap<string, string>): Promise<CertificateSource> {
+  const { certificateSource } = await import('../../../gateway/http/certificates.ts');
+  try {
+    return certificateSource(tlsSettings((key) => properties.get(`listener.name.${httpListener}.${key}`) ?? null));
+  } catch (error) {
+    throw error instanceof ConfigError ? new CommandError(error.message) : error;
+  }
+}
+
+function namesIn(list: string): string[] {
+  return list.split(',').flatMap((name) => name.trim().toLowerCase() || []);
+}
+
+/** The gateway finds brokers whenever they come, but a wrong address should not stay unnoticed. Throws CommandError. */
+async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Promise<void> {
+  try {
+    await (await connect(settings)).close();
+  } catch (error) {
+    if (error instanceof KeyStoreError) throw new CommandError(error.message);
+    if (!(error instanceof NoAnswer || error instanceof KafkaError)) throw error;
+    streams.stderr.write(`${error.message}; requests fail until a broker answers\n`);
+  }
+}
+
+/** If the command itself logs in, callers log in by the same mechanism with their own names. */
+function mechanismsOf(properties: ReadonlyMap<string, string>): string[] {
+  const isAsked = (properties.get('security.protocol') ?? '').toUpperCase().startsWith('SASL');
+  return isAsked ? [properties.get('sasl.mechanism') ?? 'PLAIN'] : [];
+}
+
+function refuseInvalid(addresses: string): void {
+  try {
+    parseAddresses(addresses);
+  } catch (error) {
+    throw error instanceof RangeError ? new CommandError(error.message) : error;
+  }
+}
+
+function listenersOf(text: string) {
+  try {
+    return parseGatewayListeners(text.split(','), new Map());
+  } catch (error) {
+    throw error instanceof ConfigError ? new CommandError(`--listen: ${error.message}`) : error;
+  }
+}
+
+function loggerTo({ streams }: Context): Logger {
+  const write = (fields: object, message: string): void => {
+    const { err } = fields as { err?: Error };
+    streams.stderr.write(`${message}${err === undefined ? '' : `: ${err.message}`}\n`);
+  };
+  return { debug: () => undefined, info: () => undefined, warn: write, error: write };
+}

@@ -1,0 +1,134 @@
+import type { Command } from 'commander';
+import { type AnyGroup, describeAnyGroup, setAnyGroupOffsets } from '../../../client/any-group.ts';
+import { partitionName } from '../../../client/ask-leaders.ts';
+import type { Client } from '../../../client/client.ts';
+import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
+import type { Place } from '../../../client/list-offsets.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { Context, Row } from '../context.ts';
+import { placeOf } from './consume.ts';
+import { addMembers, printQueues } from './group-members.ts';
+import { explain, rebalanceRows } from './rebalances.ts';
+
+interface ResetOptions {
+  readonly topic: string;
+  readonly to: string;
+  readonly dryRun?: true;
+}
+
+export function addGroup(program: Command, context: Context): void {
+  const group = program
+    .command('group')
+    .description('consumer, share and streams groups: what they read, and how far behind they are');
+
+  group
+    .command('list')
+    .description('all groups')
+    .action(async (_options: object, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        const groups = await client.admin.groups();
+        const rows = groups.map(({ groupId, groupState, protocolType }) => {
+          return { group: groupId, state: groupState, protocol: protocolType || null };
+        });
+        context.print(
+          rows.sort((a, b) => (a.group < b.group ? -1 : 1)),
+          format,
+        );
+      });
+    });
+
+  group
+    .command('describe <name>')
+    .description(
+      'offsets, how many records are left to read, and which member reads them; for a share group its waiting and locked records',
+    )
+    .action(async (name: string, _options: object, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        const found = await describeAnyGroup(client, name);
+        if (found.type === 'share') await printQueues(client, name, context, format);
+        else context.print(await lagRows(client, found), format);
+      });
+    });
+
+  addMembers(group, context);
+
+  group
+    .command('why <name>')
+    .description('the last 50 rebalances, and why they happened')
+    .action(async (name: string, _options: object, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        const rebalances = await rebalancesOf(client, name);
+        if (rebalances === null) throw new CommandError(`the coordinator of ${name} remembers no rebalances`);
+        if (format === 'table') for (const line of explain(name, rebalances)) context.say(line);
+        context.print(rebalanceRows(rebalances, format), format);
+      });
+    });
+
+  addChanges(group, context);
+}
+
+function addChanges(group: Command, context: Context): void {
+  group
+    .command('reset <name>')
+    .description('set the offsets of a group without members to another place in a topic')
+    .requiredOption('-t, --topic <topic>', 'the topic')
+    .requiredOption('--to <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z')
+    .option('--dry-run', 'only show the offsets')
+    .action(async (name: string, options: ResetOptions, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        const offsets = await placesIn(client, options.topic, options.to);
+        if (options.dryRun !== true) await setAnyGroupOffsets(client, name, offsets);
+        context.print(offsets, format);
+      });
+    });
+
+  group
+    .command('delete <names...>')
+    .description('delete groups without members, with their offsets')
+    .action(async (names: string[], _options: object, command: Command) => {
+      await context.withClient(command, async (client) => {
+        for (const name of names) {
+          const refused = await deleteGroup(client, name);
+          if (refused !== null) throw new CommandError(refused.message);
+          context.say(`deleted ${name}`);
+        }
+      });
+    });
+}
+
+async function lagRows(client: Client, { group, members }: AnyGroup): Promise<Row[]> {
+  const offsets = await groupOffsets(client, group);
+  const readers = new Map(
+    members.flatMap(({ clientId, clientHost, assignment }) =>
+      assignment.map((partition) => [partitionName(partition), `${clientId}${clientHost}`] as const),
+    ),
+  );
+  const ends = await client.admin.offsets(offsets.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })));
+  return offsets.map(({ topic, partition, offset }, index) => ({
+    topic,
+    partition,
+    offset,
+    end: ends[index]!.offset,
+    lag: Math.max(0, ends[index]!.offset - offset),
+    reader: readers.get(partitionName({ topic, partition })) ?? null,
+  }));
+}
+
+async function placesIn(client: Client, topic: string, to: string) {
+  const { partitions } = await client.admin.topic(topic);
+  const place = placeOf(to);
+  const find = (at: Place) => client.admin.offsets(partitions.map(({ partition }) => ({ topic, partition, at })));
+  if (typeof place === 'number') {
+    const [first, end] = await Promise.all([find('earliest'), find('latest')]);
+    // As kafka-consumer-groups.sh: a place outside of the log would send the group to wherever its members begin.
+    return first.map(({ partition, offset }, index) => {
+      return { topic, partition, offset: Math.min(Math.max(place, offset), end[index]!.offset) };
+    });
+  }
+  const found = await find(place);
+  // Where no record is so young, the next one is.
+  const ends = found.some(({ offset }) => offset < 0) ? await find('latest') : found;
+  return found.map(({ partition, offset }, index) => {
+    return { topic, partition, offset: offset < 0 ? ends[index]!.offset : offset };
+  });
+}

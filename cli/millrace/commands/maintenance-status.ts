@@ -1,0 +1,115 @@
+/** What `balance` and `node` are doing to the cluster or have left behind, for `millrace status`. */
+import type { Client } from '../../../client/client.ts';
+import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import type { QuorumMember } from '../../../client/quorum.ts';
+import { listReassignments } from '../../../client/reassignments.ts';
+import { countText } from '../../kit/count-text.ts';
+import { throttledRates } from '../../kit/throttle-configs.ts';
+import { namesText, sizeText } from '../balance/explain.ts';
+import { isMarkedRate } from '../balance/marked-throttle.ts';
+import { readDisks } from '../balance/survey.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+import { ClusterClaims } from '../lease/claims.ts';
+import { hasExited, holderText } from '../lease/holder.ts';
+import { leaseExpiryMs } from '../lease/lease.ts';
+import { votersIn } from '../node/safety.ts';
+import { runChecks } from './run-checks.ts';
+
+/** A field is left out if it could not be read; a warning then says so. */
+export interface MaintenanceFacts {
+  lease?: {
+    readonly command: string;
+    readonly host: string;
+    readonly pid: number;
+    readonly renewedAt: string;
+    readonly isExpired: boolean;
+  } | null;
+  /** As `topic-partition`. */
+  reassignments?: string[];
+  /** Of a run of `balance` or `node`. */
+  throttleBytesPerSecond?: number | null;
+  cordoned?: number[];
+}
+
+export async function describeMaintenance(
+  client: Client,
+  brokers: readonly number[],
+): Promise<{ facts: MaintenanceFacts; warnings: Obstacle[] }> {
+  const facts: MaintenanceFacts = {};
+  const check = (subject: string, read: () => Promise<MaintenanceFacts>) => ({
+    subject,
+    run: async (): Promise<Obstacle[]> => {
+      Object.assign(facts, await read());
+      return [];
+    },
+  });
+  const unread = await runChecks(client, [
+    check('the lease and the throttle', async () => ({
+      lease: await readLease(client),
+      throttleBytesPerSecond: await readThrottle(client),
+    })),
+    check('reassignments', async () => ({ reassignments: [...(await listReassignments(client)).keys()] })),
+    check('for cordoned brokers', async () => {
+      const disks = await Promise.all(brokers.map((id) => readDisks(client, id, [])));
+      return { cordoned: brokers.filter((_, at) => disks[at].isCordoned) };
+    }),
+  ]);
+  return { facts, warnings: [...unread, ...leftovers(facts)] };
+}
+
+async function readLease(client: Client): Promise<Exclude<MaintenanceFacts['lease'], undefined>> {
+  const claims = (await new ClusterClaims(client).read()).filter(({ holder }) => holder !== null);
+  const [newest] = claims.sort((a, b) => (b.renewal ?? 0) - (a.renewal ?? 0));
+  if (newest === undefined) return null;
+  const { command, host, pid } = newest.holder!;
+  const renewedAt = new Date(newest.renewal ?? 0);
+  // Only this report compares the clocks of two machines; commands that want the lease do not.
+  const isExpired = hasExited(newest.holder!) || Date.now() - renewedAt.getTime() > leaseExpiryMs;
+  return { command, host, pid, renewedAt: renewedAt.toJSON(), isExpired };
+}
+
+async function readThrottle(client: Client): Promise<number | null> {
+  const [defaults] = await describeConfigs(client, [{ type: resourceType.broker, name: '' }]);
+  const rate = defaults.find(({ name, value }) => throttledRates.some((key) => key === name) && isMarkedRate(value));
+  return rate === undefined ? null : Number(rate.value);
+}
+
+function leftovers({ lease, throttleBytesPerSecond, cordoned = [] }: MaintenanceFacts): Obstacle[] {
+  if (lease?.isExpired === false) return [];
+  const warnings = cordoned.map((id) => ({
+    what: `Broker ${id} is cordoned, so it gets no new replicas.`,
+    advice: `After a drain, \`millrace node add ${id}\` fills it again, and \`millrace node drain ${id} --remove\` removes it.`,
+  }));
+  if (typeof throttleBytesPerSecond !== 'number') return warnings;
+  const what = `A run that has ended left a replication throttle of ${sizeText(throttleBytesPerSecond)}/s.`;
+  return [
+    ...warnings,
+    { what, advice: 'Run its command again, or `millrace balance run`, to finish its moves and remove it.' },
+  ];
+}
+
+export function maintenanceLines({
+  lease,
+  reassignments = [],
+  throttleBytesPerSecond,
+  cordoned = [],
+}: MaintenanceFacts): string[] {
+  const lines: string[] = [];
+  if (lease) {
+    const state = lease.isExpired ? 'has expired; it was held' : 'is held';
+    lines.push(`The lease ${state} by ${holderText(lease)}, last renewed at ${lease.renewedAt}.`);
+    if (!lease.isExpired && cordoned.length > 0) lines.push(`Cordoned brokers: ${cordoned.join(', ')}.`);
+  }
+  if (reassignments.length > 0) {
+    const throttle = throttleBytesPerSecond ? `, throttled to ${sizeText(throttleBytesPerSecond)}/s` : '';
+    lines.push(`Reassigning ${countText(reassignments.length, 'partition')} (${namesText(reassignments)})${throttle}.`);
+  }
+  return lines;
+}
+
+/** A single voter is a deliberate choice; two look redundant and are not. */
+export function twoVotersWarning(members: readonly QuorumMember[]): Obstacle[] {
+  if (votersIn(members).length !== 2) return [];
+  const what = 'The quorum has 2 voters, so the cluster stops when either of them fails.';
+  return [{ what, advice: 'Add a third controller, for example with `millrace node add`.' }];
+}

@@ -1,0 +1,106 @@
+/**
+ * A record as a line of JSON: `millrace consume --format json` writes it and `millrace produce --json` reads it,
+ * so that nothing of a record is lost on the way through a file.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { ProducerRecord } from '../../../client/producer.ts';
+import type { ReadRecord } from '../../../client/read-records.ts';
+import { didYouMean } from '../../../engine/base/similar-word.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** The timestamp of a record that has none. */
+const noTimestamp = -1;
+/** A Date reaches so far from 1970, which is less than some clients write by mistake. */
+const mostDateMs = 8.64e15;
+
+export function recordJson(record: ReadRecord): string {
+  const { partition, offset, timestampMs, key, value, headers } = record;
+  const time = timestampMs === noTimestamp ? null : timeJson(timestampMs);
+  return JSON.stringify({
+    partition,
+    offset,
+    time,
+    ...bytesJson('key', key),
+    ...bytesJson('value', value),
+    headers: headers.map((header) => ({ key: header.key, ...bytesJson('value', header.value) })),
+  });
+}
+
+const timeJson = (ms: number): string | number => (Math.abs(ms) > mostDateMs ? ms : new Date(ms).toISOString());
+
+/** Bytes that are no text stand beside it in a field of their own. */
+function bytesJson(name: 'key' | 'value', bytes: Uint8Array | null): Readonly<Record<string, string | null>> {
+  if (bytes === null) return { [name]: null };
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const text = { [name]: buffer.toString() };
+  return isUtf8(bytes) ? text : { ...text, [`${name}Base64`]: buffer.toString('base64') };
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const recordFields = ['partition', 'offset', 'time', 'key', 'keyBase64', 'value', 'valueBase64', 'headers'];
+const headerFields = ['key', 'value', 'valueBase64'];
+
+/** Its offset is left out: the new record gets one of its own. Throws CommandError, which names the line. */
+export function recordOf(line: string, lineNumber: number): Omit<ProducerRecord, 'topic'> {
+  try {
+    return readRecord(line);
+  } catch (error) {
+    if (!(error instanceof FieldError || error instanceof SyntaxError)) throw error;
+    throw new CommandError(
+      `line ${lineNumber}: ${error.message}. With --json a line is a record as \`consume --format json\` prints it, ` +
+        'at least {"value":"…"}; without it a line is a value as it is.',
+    );
+  }
+}
+
+class FieldError extends Error {}
+
+function readRecord(line: string): Omit<ProducerRecord, 'topic'> {
+  const fields = objectOf(JSON.parse(line), 'the line', recordFields);
+  const { partition, time, headers = [] } = fields;
+  if (!Array.isArray(headers)) throw new FieldError('"headers" is no list');
+  if (partition !== undefined && !isPartition(partition)) throw new FieldError('"partition" is no partition');
+  return {
+    key: fields.key === undefined && fields.keyBase64 === undefined ? null : bytesOf(fields, 'key'),
+    value: bytesOf(fields, 'value'),
+    headers: headers.map((header) => headerOf(objectOf(header, 'a header', headerFields))),
+    ...(partition === undefined ? {} : { partition }),
+    ...(time === undefined ? {} : { timestampMs: timeOf(time) }),
+  };
+}
+
+function objectOf(json: unknown, what: string, known: readonly string[]): Fields {
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw new FieldError(`${what} is no object`);
+  const unknown = Object.keys(json).find((name) => !known.includes(name));
+  if (unknown === undefined) return json as Fields;
+  throw new FieldError(`${what} has an unknown field "${unknown}"${didYouMean(unknown, known)}`);
+}
+
+const isPartition = (value: unknown): value is number =>
+  Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 0x7fff_ffff;
+
+function headerOf(fields: Fields): NonNullable<ProducerRecord['headers']>[number] {
+  if (typeof fields.key !== 'string') throw new FieldError('a header has no "key" that is a text');
+  return { key: fields.key, value: bytesOf(fields, 'value') };
+}
+
+function bytesOf(fields: Fields, name: 'key' | 'value'): Uint8Array | string | null {
+  const base64 = fields[`${name}Base64`];
+  if (base64 !== undefined) {
+    if (typeof base64 !== 'string' || !/^[\w+/-]*={0,2}$/.test(base64))
+      throw new FieldError(`"${name}Base64" is no base64`);
+    return Buffer.from(base64, 'base64');
+  }
+  const value = fields[name];
+  if (value === null || typeof value === 'string') return value;
+  throw new FieldError(value === undefined ? `there is no "${name}"` : `"${name}" is neither a text nor null`);
+}
+
+/** ISO 8601, or milliseconds since 1970. */
+function timeOf(time: unknown): number {
+  if (time === null) return noTimestamp;
+  const ms = typeof time === 'string' ? Date.parse(time) : time;
+  if (typeof ms !== 'number' || !Number.isInteger(ms)) throw new FieldError('"time" is no time');
+  return ms;
+}

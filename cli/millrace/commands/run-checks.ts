@@ -1,0 +1,34 @@
+import type { Client } from '../../../client/client.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+import type { StatusCheck } from './status-checks.ts';
+
+/** `status` is needed most when parts of the cluster do not respond, so it does not wait for all retries. */
+const checkTimeoutMs = 20_000;
+
+/** A check that is not authorized or gets no response becomes a warning, so it is never taken for one that passed. */
+export async function runChecks(
+  client: Client,
+  checks: readonly StatusCheck[],
+  timeoutMs = checkTimeoutMs,
+): Promise<Obstacle[]> {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(
+    () => late.reject(new NoAnswer('timeout', `No response in ${timeoutMs / 1000} s.`)),
+    timeoutMs,
+  );
+  const runOne = async ({ subject, run }: StatusCheck): Promise<Obstacle[]> => {
+    try {
+      return await Promise.race([run(client), late.promise]);
+    } catch (error) {
+      if (!(error instanceof KafkaError || error instanceof NoAnswer || error instanceof CommandError)) throw error;
+      return [{ what: `Could not check ${subject}.`, advice: error.message }];
+    }
+  };
+  try {
+    return (await Promise.all(checks.map(runOne))).flat();
+  } finally {
+    clearTimeout(timer);
+  }
+}

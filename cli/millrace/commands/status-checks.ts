@@ -1,0 +1,22 @@
+/** The checks whose findings `millrace status` prints as warnings. */
+import type { Client } from '../../../client/client.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+import { unfinishedRestores } from '../restore/unfinished.ts';
+import { listenerWarnings, schemaWarnings } from './gateway-status.ts';
+import { offlineReplicas } from './replica-status.ts';
+import { remoteMetadataReplication } from './tier-status.ts';
+
+export interface StatusCheck {
+  /** Completes the sentence "Could not check …". */
+  readonly subject: string;
+  /** May throw KafkaError, NoAnswer and CommandError; `status` then reports that the check did not run. */
+  readonly run: (client: Client) => Promise<Obstacle[]>;
+}
+
+export const statusChecks: readonly StatusCheck[] = [
+  { subject: 'offline replicas', run: offlineReplicas },
+  { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
+  { subject: 'unfinished restores', run: unfinishedRestores },
+  { subject: 'the schema topic', run: schemaWarnings },
+  { subject: 'the client authentication of listeners', run: listenerWarnings },
+];

@@ -1,0 +1,84 @@
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { describeMembers, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
+import { countUnderReplicated } from '../../../client/under-replicated.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Context, Row } from '../context.ts';
+import { quorumWarnings } from '../doctor/quorum-warnings.ts';
+import { describeMaintenance, maintenanceLines, twoVotersWarning } from './maintenance-status.ts';
+import { runChecks } from './run-checks.ts';
+import { statusChecks } from './status-checks.ts';
+import { describeTier } from './tier-status.ts';
+
+export function addStatus(program: Command, context: Context): void {
+  program
+    .command('status')
+    .description('the nodes of the cluster, and whether its partitions are well')
+    .action(async (_options: object, command: Command) => {
+      await context.withClient(command, async (client, { format, server }) => {
+        const members = await describeMembers((key, request) => client.call(key, request));
+        const nodes = await describeNodes(client, members);
+        const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
+        const tier = await describeTier(client, brokers);
+        const [maintenance, found] = await Promise.all([
+          describeMaintenance(client, brokers),
+          runChecks(client, statusChecks),
+        ]);
+        const warnings = [
+          ...quorumWarnings(members, server),
+          ...twoVotersWarning(members),
+          ...tier.warnings,
+          ...maintenance.warnings,
+          ...found,
+        ];
+        if (format === 'json') {
+          const status = {
+            nodes,
+            partitions: await countPartitions(client),
+            ...(tier.rows.length > 0 && { tier: tier.rows }),
+            ...maintenance.facts,
+            warnings,
+          };
+          context.say(JSON.stringify(status, null, 2));
+          return;
+        }
+        context.print(nodes, format);
+        context.say('');
+        context.print([await countPartitions(client)], format);
+        if (tier.rows.length > 0) {
+          context.say('');
+          context.print(tier.rows, format);
+        }
+        for (const line of maintenanceLines(maintenance.facts)) context.say(`\n${line}`);
+        for (const { what, advice } of warnings) {
+          context.say(`\n${context.style('yellow', 'warning')}  ${what}\n${advice}`);
+        }
+      });
+    });
+}
+
+async function describeNodes(client: Client, members: readonly QuorumMember[]): Promise<Row[]> {
+  const cluster = await client.call(apiKey.DescribeCluster, {});
+  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  const voters = new Map(members.filter(({ role }) => role !== 'observer').map(({ id, role }) => [id, role]));
+  for (const { id, isReplaced } of lostVoters(members)) if (isReplaced) voters.set(id, 'observer');
+  const brokers = new Map(cluster.brokers.map((broker) => [broker.brokerId, broker]));
+  const ids = [...new Set([...brokers.keys(), ...voters.keys()])].sort((a, b) => a - b);
+  return ids.map((id) => {
+    const broker = brokers.get(id);
+    const address = broker === undefined ? null : `${broker.host}:${broker.port}`;
+    return { node: id, broker: address, rack: broker?.rack ?? null, controller: voters.get(id) ?? null };
+  });
+}
+
+async function countPartitions(client: Client): Promise<Row> {
+  const topics = await client.admin.allTopics();
+  const partitions = topics.flatMap((topic) => topic.partitions);
+  return {
+    topics: topics.length,
+    partitions: partitions.length,
+    underReplicated: (await countUnderReplicated(client, topics)).values().reduce((sum, count) => sum + count, 0),
+    offline: partitions.filter(({ leader }) => leader < 0).length,
+  };
+}

@@ -1,0 +1,69 @@
+import type { Client } from '../../../client/client.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
+import { readTierStatus } from '../../../client/tier-status.ts';
+import { remoteMetadataTopic } from '../../../engine/metadata/image/states.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { type TierProblem, type TierStatus, tierTroubles } from '../../../engine/protocol/tier-report.ts';
+import type { Row } from '../context.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+
+const waitMs = 15_000;
+
+/** By the reason of the failure. */
+const advices: Readonly<Record<string, string>> = {
+  forbidden: 'Check the credentials and permissions that the broker has for the store.',
+  full: 'Make room in the store, or raise its quota.',
+  throttled: 'The store asks for fewer requests: lower remote.log.manager.copier.thread.pool.size.',
+  unreachable: 'Check that the store runs, and that the broker can reach it.',
+  missing: 'Run `millrace remote check` to see which objects are gone.',
+  damaged: 'Run `millrace remote check`; the store loses or changes what it is given.',
+  unlisted:
+    'Run `millrace remote rebuild` to list the segments again. If their objects are gone, accept the loss with kafka-delete-records.sh.',
+  refused: 'Check the rsm.config keys of the broker.',
+};
+
+/** A row for each broker with tiered storage; none in a cluster that has never had a tiered topic. */
+export async function describeTier(
+  client: Client,
+  brokers: readonly number[],
+): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
+  if ((await remoteMetadataPartitions(client)) === 0) return { rows: [], warnings: [] };
+  const answers = await Promise.all(brokers.map((node) => describeBroker(client, node)));
+  return { rows: answers.flatMap(({ rows }) => rows), warnings: answers.flatMap(({ warnings }) => warnings) };
+}
+
+async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
+  try {
+    const status = await readTierStatus(client, node, waitMs);
+    if (status === null) return { rows: [], warnings: [] };
+    return { rows: [rowOf(node, status)], warnings: status.problems.map((problem) => warningOf(node, problem)) };
+  } catch (error) {
+    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    return { rows: [], warnings: [{ what: `Broker ${node} did not tell how its tier does.`, advice: error.message }] };
+  }
+}
+
+function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
+  const { segmentCount: segments, sizeBytes: bytes, copyLagSegments: toCopy, deleteLagSegments: toDelete } = total;
+  return { node, tier: address + prefix, segments, bytes, toCopy, toDelete };
+}
+
+function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Obstacle {
+  return {
+    what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
+    advice: `${advices[reason] ?? "The broker's log has more."} The broker keeps trying.`,
+  };
+}
+
+/** The topic keeps the replication factor that it got when the cluster was smaller. */
+export async function remoteMetadataReplication(client: Client): Promise<Obstacle[]> {
+  if ((await remoteMetadataPartitions(client)) === 0) return [];
+  const { partitions } = await client.admin.topic(remoteMetadataTopic);
+  const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
+  const replicaCount = Math.min(...partitions.map(({ replicas }) => replicas.length));
+  const wanted = Math.min(3, brokers.length);
+  if (replicaCount >= wanted) return [];
+  const what = `${remoteMetadataTopic} has a replication factor of ${replicaCount}, and tiered segments cannot be read without it.`;
+  return [{ what, advice: `Raise it to ${wanted} with kafka-reassign-partitions.sh.` }];
+}

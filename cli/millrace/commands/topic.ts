@@ -1,0 +1,116 @@
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import type { KnownTopic } from '../../../client/cluster.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { countUnderReplicated } from '../../../client/under-replicated.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { type Context, collect, keyAndValue, type Row, wholeNumber } from '../context.ts';
+
+interface CreateOptions {
+  readonly partitions?: number;
+  readonly replicas?: number;
+  readonly config?: readonly string[];
+}
+
+const requestWaitMs = 30_000;
+
+export function addTopic(program: Command, context: Context): void {
+  const topic = program.command('topic').description('list, create, describe, grow and delete topics');
+
+  topic
+    .command('list')
+    .description('all topics')
+    .option('--internal', 'internal topics too')
+    .action(async ({ internal = false }: { internal?: boolean }, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        const topics = await client.admin.allTopics();
+        const shown = topics.filter(({ isInternal }) => internal || !isInternal);
+        const underReplicated = await countUnderReplicated(client, shown);
+        context.print(
+          shown.map((each) => topicRow(each, underReplicated.get(each.name)!)),
+          format,
+        );
+      });
+    });
+
+  topic
+    .command('create <name>')
+    .description('create a topic')
+    .option('-p, --partitions <count>', 'partitions; otherwise as the brokers are set', wholeNumber(1))
+    .option('-r, --replicas <count>', 'replicas of each partition', wholeNumber(1, 0x7fff))
+    .option('-c, --config <key=value>', 'a setting of the topic; may be given several times', collect)
+    .action(async (name: string, options: CreateOptions, command: Command) => {
+      const configs = Object.fromEntries((options.config ?? []).map(keyAndValue));
+      await context.withClient(command, async (client) => {
+        await client.admin.createTopic({
+          name,
+          configs,
+          ...(options.partitions === undefined ? {} : { partitions: options.partitions }),
+          ...(options.replicas === undefined ? {} : { replicationFactor: options.replicas }),
+        });
+      });
+      context.say(`created ${name}`);
+    });
+
+  topic
+    .command('describe <name>')
+    .description('the partitions of a topic: leaders, replicas and offsets')
+    .action(async (name: string, _options: object, command: Command) => {
+      await context.withClient(command, async (client, { format }) => {
+        context.print(await partitionRows(client, await client.admin.topic(name)), format);
+      });
+    });
+
+  topic
+    .command('grow <name>')
+    .description('add partitions to a topic; records with a key may go to other partitions from then on')
+    .requiredOption('-p, --partitions <count>', 'partitions that the topic has then', wholeNumber(1))
+    .action(async (name: string, { partitions: count }: { partitions: number }, command: Command) => {
+      await context.withClient(command, async (client) => {
+        const request = { topics: [{ name, count, assignments: null }], timeoutMs: requestWaitMs, validateOnly: false };
+        const { results } = await client.call(apiKey.CreatePartitions, request, { controller: true });
+        for (const each of results) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+      });
+      context.say(`${name} has ${count} partitions`);
+    });
+
+  topic
+    .command('delete <names...>')
+    .description('delete topics with all their records')
+    .action(async (names: string[], _options: object, command: Command) => {
+      await context.withClient(command, async (client) => {
+        for (const name of names) {
+          await client.admin.deleteTopic(name);
+          context.say(`deleted ${name}`);
+        }
+      });
+    });
+}
+
+function topicRow({ name, partitions }: KnownTopic, underReplicated: number): Row {
+  return {
+    topic: name,
+    partitions: partitions.length,
+    replicas: partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0),
+    underReplicated,
+    offline: partitions.filter(({ leader }) => leader < 0).length,
+  };
+}
+
+async function partitionRows(client: Client, { name, partitions }: KnownTopic): Promise<Row[]> {
+  const led = partitions.filter(({ leader }) => leader >= 0);
+  const places = (['earliest', 'latest'] as const).map((at) =>
+    client.admin.offsets(led.map(({ partition }) => ({ topic: name, partition, at }))),
+  );
+  const [first, end] = (await Promise.all(places)).map((found) => {
+    return new Map(found.map(({ partition, offset }) => [partition, offset]));
+  });
+  return partitions.map(({ partition, leader, replicas, inSyncReplicas }) => ({
+    partition,
+    leader: leader < 0 ? null : leader,
+    replicas,
+    inSync: inSyncReplicas,
+    firstOffset: first!.get(partition) ?? null,
+    endOffset: end!.get(partition) ?? null,
+  }));
+}

@@ -1,0 +1,37 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import type { Health } from '#engine/metrics/health.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** Less than the time that the Dockerfile gives the check, so that the reason is printed. */
+const timeoutMs = 5000;
+
+/**
+ * Throws CommandError unless the node with this configuration serves. Without a known port for /healthz, a listener
+ * that takes a connection counts.
+ */
+export async function checkHealth({ metricsListener, brokerListeners, controllerListeners }: BrokerConfig) {
+  const listener = [metricsListener, ...brokerListeners, ...controllerListeners].find((each) => each?.port);
+  if (!listener) throw new CommandError('the node has no fixed port that could be checked');
+  const host = ['', '0.0.0.0', '::'].includes(listener.host) ? '127.0.0.1' : listener.host;
+  const ask = listener === metricsListener ? askHealthz : tryConnection;
+  const reasons = await ask(host, listener.port).catch((error: Error) => [
+    `the node does not answer on port ${listener.port}: ${((error.cause as Error | undefined) ?? error).message}`,
+  ]);
+  if (reasons.length > 0) throw new CommandError(reasons.join('; '));
+}
+
+async function askHealthz(host: string, port: number): Promise<readonly string[]> {
+  const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}/healthz`;
+  const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
+  const { reasons } = (await response.json()) as Partial<Health>;
+  return response.ok ? [] : (reasons ?? [`/healthz answers ${response.status}`]);
+}
+
+async function tryConnection(host: string, port: number): Promise<readonly string[]> {
+  const socket = connect({ host, port, signal: AbortSignal.timeout(timeoutMs) });
+  await once(socket, 'connect');
+  socket.destroy();
+  return [];
+}

@@ -1,0 +1,135 @@
+/** What files say that a cluster should have, whichever format they are in. */
+import type { EntityNames } from '../../../client/quotas.ts';
+import { contentOf, type RuleContent } from '../../../engine/metadata/access-rules.ts';
+import {
+  type AclOperation,
+  type AclResource,
+  aclOperation,
+  aclPattern,
+  aclPermission,
+  aclResource,
+  wildcard,
+} from '../../../engine/security/acl-codes.ts';
+import type { ScramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { Field } from './field.ts';
+import type { Secret } from './secrets.ts';
+
+/** Lists of principals and topics multiply. */
+const mostRules = 1_000_000;
+
+/** As Apache Kafka's commands write the entity that stands for all others. */
+export const defaultName = '<default>';
+
+export type Kind = 'topics' | 'brokers' | 'groups' | 'schemas' | 'quotas' | 'users' | 'acls';
+export type GivenSettings = ReadonlyMap<string, string | Secret>;
+
+export interface DeclaredTopic {
+  /** Undefined: as the brokers are set for a new topic, and as it is for an old one. */
+  readonly partitions: number | undefined;
+  readonly replication: number | undefined;
+  readonly configs: GivenSettings;
+}
+
+export interface DeclaredUser {
+  readonly mechanisms: readonly ScramMechanism[];
+  /** Undefined: the user must exist, and keeps the password. */
+  readonly password: Secret | undefined;
+}
+
+export interface DeclaredQuota {
+  readonly entity: EntityNames;
+  readonly limits: ReadonlyMap<string, number>;
+}
+
+/** In the words of the registry's requests. */
+export interface SchemaVersion {
+  readonly schemaType: string;
+  readonly schema: string;
+  readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  readonly metadata?: object | undefined;
+  readonly ruleSet?: object | undefined;
+}
+
+export interface DeclaredSubject {
+  readonly compatibility: string | undefined;
+  /** Oldest first. */
+  readonly versions: readonly SchemaVersion[];
+}
+
+/** Things by name, each declared in one place only. */
+class Named<T> extends Map<string, T> {
+  private readonly places = new Map<string, string>();
+  /** The configs of each as the file has them, for the lines in errors. */
+  readonly writtenConfigs = new Map<string, Field>();
+
+  declare(name: string, thing: T, at: Field, configs?: Field): void {
+    const before = this.places.get(name);
+    if (before !== undefined) throw new CommandError(`${at.place}: ${name} is declared twice; see also ${before}`);
+    this.places.set(name, at.place);
+    if (configs !== undefined) this.writtenConfigs.set(name, configs);
+    this.set(name, thing);
+  }
+}
+
+/** Resources of one type, by name or by prefix. */
+export type Resources = readonly [type: AclResource, name: string, pattern?: keyof typeof aclPattern];
+
+export class Declared {
+  /** The kinds that the files speak of. Only these are pruned. */
+  readonly kinds = new Set<Kind>();
+  /**
+   * The kinds of which the files claim to list everything. Of the others, only what Strimzi or JulieOps would remove is
+   * pruned: quotas of single users, SCRAM-SHA-512 credentials, and ACLs of named users.
+   */
+  readonly complete = new Set<Kind>();
+  /** Reasons to suspect that the files are incomplete by mistake. `--prune --yes` refuses then. */
+  readonly doubts: string[] = [];
+  /** What the files have and `apply` leaves out. */
+  readonly notes: string[] = [];
+  readonly topics = new Named<DeclaredTopic>();
+  /** Topics that begin so are never pruned. */
+  readonly keptPrefixes: string[] = [];
+  readonly keptTopics = new Set<string>();
+  /** Their credentials, quotas and ACLs are never pruned. */
+  readonly keptPrincipals = new Set<string>();
+  readonly brokers = new Named<GivenSettings>();
+  readonly groups = new Named<GivenSettings>();
+  readonly subjects = new Named<DeclaredSubject>();
+  readonly quotas = new Named<DeclaredQuota>();
+  readonly users = new Named<DeclaredUser>();
+  /** By their content. */
+  readonly rules = new Map<string, RuleContent>();
+
+  addComplete(kind: Kind): void {
+    this.kinds.add(kind);
+    this.complete.add(kind);
+  }
+
+  addRule(rule: RuleContent): void {
+    this.kinds.add('acls');
+    this.rules.set(contentOf(rule), rule);
+    if (this.rules.size > mostRules) throw new CommandError(`the files make more than ${mostRules} ACLs`);
+  }
+
+  allow(principal: string, operations: readonly (AclOperation | 'All')[], resources: Resources): void {
+    this.addComplete('acls');
+    const [type, resourceName, pattern = 'literal'] = resources;
+    const where = { resourceType: aclResource[type], resourceName, patternType: aclPattern[pattern] };
+    const who = { principal, host: wildcard, permissionType: aclPermission.allow };
+    for (const operation of operations) this.addRule({ ...where, ...who, operation: aclOperation[operation] });
+  }
+
+  addQuota(quota: DeclaredQuota, at: Field): void {
+    this.kinds.add('quotas');
+    this.quotas.declare(entityName(quota.entity), quota, at);
+  }
+}
+
+/** For example `client-id "shop", user "alice"`; no two entities have the same name. */
+export function entityName(entity: EntityNames): string {
+  return Object.keys(entity)
+    .sort()
+    .map((type) => `${type} ${entity[type] === null ? defaultName : JSON.stringify(entity[type])}`)
+    .join(', ');
+}

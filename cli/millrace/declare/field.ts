@@ -1,0 +1,207 @@
+/** YAML and JSON files as trees whose errors name the file, the line and the field. */
+import { closeSync, openSync, readSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
+import { didYouMean } from '../../../engine/base/similar-word.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+const mostFileBytes = 16 * 1024 * 1024;
+/** Aliases repeat what they name, so a short file could stand for billions of values. */
+const mostValues = 5_000_000;
+
+/** Scalars stay text: `9223372036854775807`, `0.10` and `no` reach the broker as they were written. */
+type Value = string | null | readonly Field[] | ReadonlyMap<string, Field>;
+
+export class Field {
+  readonly file: string;
+  readonly line: number;
+  /** The key that leads to this field, for errors. */
+  readonly name: string;
+  readonly value: Value;
+
+  constructor(file: string, line: number, name: string, value: Value) {
+    this.file = file;
+    this.line = line;
+    this.name = name;
+    this.value = value;
+  }
+
+  get place(): string {
+    return `${this.file}:${this.line}`;
+  }
+
+  /** The field is missing or empty. */
+  get isAbsent(): boolean {
+    return this.value === null;
+  }
+
+  get isMap(): boolean {
+    return this.value instanceof Map;
+  }
+
+  refuse(reason: string): never {
+    throw new CommandError(`${this.place}: ${this.name} ${reason}`);
+  }
+
+  text(otherwise?: string): string {
+    if (typeof this.value === 'string') return this.value;
+    if (this.value !== null) this.refuse('must be a single value');
+    return otherwise ?? this.refuse('is missing');
+  }
+
+  optionalText(): string | undefined {
+    return this.isAbsent ? undefined : this.text();
+  }
+
+  wholeNumber(least: number, most: number): number | undefined {
+    if (this.isAbsent) return undefined;
+    const text = this.text().trim();
+    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+    return this.refuse(`must be a whole number from ${least} to ${most}, and is "${text}"`);
+  }
+
+  isTrue(): boolean {
+    return this.oneOf({ true: true, false: false }, false);
+  }
+
+  /** Takes a word in any style: `DescribeConfigs`, `DESCRIBE_CONFIGS`, `describe-configs`. */
+  oneOf<T>(choices: Readonly<Record<string, T>>, otherwise?: T): T {
+    if (this.isAbsent && otherwise !== undefined) return otherwise;
+    const plain = (word: string): string => word.replaceAll(/[-_\s]/g, '').toLowerCase();
+    const text = this.text();
+    const found = Object.entries(choices).find(([word]) => plain(word) === plain(text));
+    return found ? found[1] : this.refuse(`must be one of ${Object.keys(choices).join(', ')}, and is "${text}"`);
+  }
+
+  /** A single value counts as a list of one. */
+  list(): readonly Field[] {
+    if (this.value === null) return [];
+    return Array.isArray(this.value) ? this.value : [this];
+  }
+
+  texts(): string[] {
+    return this.list().map((each) => each.text());
+  }
+
+  entries(): ReadonlyMap<string, Field> {
+    if (this.value === null) return new Map();
+    return this.value instanceof Map ? this.value : this.refuse('must have the form "name: value"');
+  }
+
+  get(name: string): Field {
+    return this.entries().get(name) ?? new Field(this.file, this.line, name, null);
+  }
+
+  /** Refuses all other fields: a misspelt one would be left out without a word. */
+  only<const Name extends string>(...names: readonly Name[]): Record<Name, Field> {
+    for (const [name, field] of this.entries()) {
+      if (names.includes(name as Name)) continue;
+      field.refuse(`is not known in ${this.name}${didYouMean(name, names) || `, which may have ${names.join(', ')}`}`);
+    }
+    return Object.fromEntries(names.map((name) => [name, this.get(name)])) as Record<Name, Field>;
+  }
+
+  /** The field names a file, as seen from the file that it stands in. */
+  path(): string {
+    return resolve(dirname(this.file), this.text());
+  }
+}
+
+/** Takes UTF-8, and UTF-16 with its mark as Windows saves it. Throws CommandError. */
+export function readText(path: string): string {
+  try {
+    const bytes = readAtMost(path, mostFileBytes + 1);
+    if (bytes.length > mostFileBytes) throw new Error(`it has more than ${mostFileBytes / 1024 / 1024} MB`);
+    const mark = bytes.toString('hex', 0, 2);
+    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8';
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll('\r\n', '\n');
+  } catch (error) {
+    throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** Pipes and devices do not tell their size. */
+function readAtMost(path: string, mostBytes: number): Buffer {
+  const descriptor = openSync(path, 'r');
+  try {
+    const chunks: Buffer[] = [];
+    for (let total = 0; total < mostBytes; ) {
+      const chunk = Buffer.allocUnsafe(64 * 1024);
+      const count = readSync(descriptor, chunk);
+      if (count === 0) break;
+      chunks.push(chunk.subarray(0, count));
+      total += count;
+    }
+    return Buffer.concat(chunks);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** The documents of a file, without the empty ones. Throws CommandError. */
+export function parseFields(file: string, text: string): Field[] {
+  const lineCounter = new LineCounter();
+  // The library's own search for repeated keys takes quadratic time, and its errors would quote secrets.
+  const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false, lineCounter } as const;
+  const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
+  return parseAllDocuments(text, options).flatMap(({ errors: [error], contents }) => {
+    if (error !== undefined) throw new CommandError(`${file}:${lineAt(error.pos[0])}: ${error.message}`);
+    const root = new TreeBuilder(file, lineAt).field(contents, 'the file', 1);
+    return root.isAbsent ? [] : [root];
+  });
+}
+
+class TreeBuilder {
+  private readonly file: string;
+  private readonly lineAt: (offset: number) => number;
+  private readonly anchors = new Map<string, { readonly value: Value; readonly valueCount: number }>();
+  private valueCount = 0;
+
+  constructor(file: string, lineAt: (offset: number) => number) {
+    this.file = file;
+    this.lineAt = lineAt;
+  }
+
+  field(node: unknown, name: string, line: number): Field {
+    const here = new Field(this.file, line, name, null);
+    const countBefore = this.valueCount;
+    const value = this.valueOf(node, here);
+    this.valueCount += 1;
+    if (this.valueCount > mostValues) here.refuse(`makes the file larger than ${mostValues} values`);
+    const anchor = (node as { anchor?: string } | null)?.anchor;
+    if (anchor !== undefined) this.anchors.set(anchor, { value, valueCount: this.valueCount - countBefore });
+    return new Field(this.file, line, name, value);
+  }
+
+  private valueOf(node: unknown, here: Field): Value {
+    if (isScalar(node)) {
+      const text = String(node.value ?? '');
+      return node.type === 'PLAIN' && /^(|~|null)$/.test(text) ? null : text;
+    }
+    if (isSeq(node)) return node.items.map((item) => this.field(item, here.name, this.lineOf(item, here)));
+    if (isMap(node)) return this.mapOf(node.items, here);
+    if (!isAlias(node)) return null;
+    const known = this.anchors.get(node.source) ?? here.refuse(`names *${node.source}, and no anchor has that name`);
+    this.valueCount += known.valueCount;
+    return known.value;
+  }
+
+  private mapOf(pairs: readonly { readonly key: unknown; readonly value: unknown }[], here: Field): Value {
+    const own = new Map<string, Field>();
+    for (const { key, value } of pairs) {
+      if (!isScalar(key)) here.refuse('has a key that is no text');
+      const field = this.field(value, String(key.value), this.lineOf(key, here));
+      if (own.has(field.name)) field.refuse(`stands twice in ${here.name}`);
+      own.set(field.name, field);
+    }
+    const merged = own.get('<<')?.list() ?? [];
+    own.delete('<<');
+    for (const other of merged) for (const [name, field] of other.entries()) if (!own.has(name)) own.set(name, field);
+    return own;
+  }
+
+  private lineOf(node: unknown, otherwise: Field): number {
+    const offset = (node as { range?: readonly number[] } | null)?.range?.[0];
+    return offset === undefined ? otherwise.line : this.lineAt(offset);
+  }
+}

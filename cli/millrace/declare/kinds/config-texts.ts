@@ -1,0 +1,52 @@
+/** What `apply` may print about configs. */
+import { KafkaError } from '../../../../client/errors.ts';
+import { didYouMean } from '../../../../engine/base/similar-word.ts';
+import { dynamicOnlyBrokerKeys, nodeKeys } from '../../../../engine/metadata/config/definitions.ts';
+import { brokerSynonyms } from '../../../../engine/metadata/config/synonyms.ts';
+import { CommandError } from '../../../kit/command-error.ts';
+import type { GivenSettings } from '../declared.ts';
+import type { Field } from '../field.ts';
+
+function brokerKey(name: string) {
+  const keys = brokerSynonyms(name).map((each) => nodeKeys.get(each) ?? dynamicOnlyBrokerKeys.get(each));
+  return keys.find((key) => key !== undefined);
+}
+
+/** The key of a plugin has no known type, so its name decides. */
+export function isSecretKey(name: string): boolean {
+  const key = brokerKey(name);
+  return key === undefined ? /password|secret|jaas|credential|\.key$/i.test(name) : key.type === 'PASSWORD';
+}
+
+/** Brokers store any key, because it may be a plugin's. */
+export function unknownKeyNote(name: string): string | undefined {
+  if (brokerKey(name) !== undefined) return undefined;
+  return `${name} is no config that Millrace knows${didYouMean(name, nodeKeys.keys())}; brokers store it, and may ignore it`;
+}
+
+/**
+ * Throws CommandError if a broker has refused configs. The message has no secret, and names the line of the config.
+ *
+ * @param written the configs as the file has them.
+ */
+export function refuseConfigs(
+  { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
+  about: string,
+  configs: GivenSettings,
+  written: Field | undefined,
+): void {
+  if (errorCode === 0) return;
+  const secrets = [...configs].filter(([key, value]) => typeof value !== 'string' || isSecretKey(key));
+  // A broker quotes a value trimmed, or one item of a list.
+  const pieces = secrets
+    .map(([, value]) => (typeof value === 'string' ? value : value.read()))
+    .flatMap((text) => [text, ...text.split(',')].flatMap((piece) => piece.trim() || []))
+    .sort((a, b) => b.length - a.length);
+  const text = pieces.reduce((rest, piece) => rest.replaceAll(piece, '(secret)'), errorMessage ?? '');
+  const [refused] = [...configs.keys()]
+    .filter((key) => errorMessage?.includes(key))
+    .sort((a, b) => b.length - a.length);
+  const place = refused === undefined ? undefined : written?.entries().get(refused)?.place;
+  const { message } = new KafkaError(errorCode, about, text);
+  throw new CommandError(place === undefined ? message : `${place}: ${message}`);
+}

@@ -1,0 +1,231 @@
+/** The settings of topics, brokers and groups. */
+import type { Client } from '../../../../client/client.ts';
+import {
+  type ConfigResource,
+  configSource,
+  describeConfigs,
+  placeOf,
+  resourceType,
+} from '../../../../client/describe-configs.ts';
+import { refuseError } from '../../../../client/errors.ts';
+import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult as Setting } from '../../../../engine/protocol/generated/describe-configs-response.js';
+import { CommandError } from '../../../kit/command-error.ts';
+import { defaultName, type GivenSettings } from '../declared.ts';
+import { byName, type Difference, inRequests, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { isSecretKey, refuseConfigs, unknownKeyNote } from './config-texts.ts';
+import { deletesRecords } from './retention.ts';
+import { mustKeepRecords, retentionKeys } from './server-topics.ts';
+
+type Owner = 'topic' | 'broker' | 'group';
+/** By the name of the resource. */
+export type SettingsByName = ReadonlyMap<string, readonly Setting[]>;
+
+/** Moves of partitions set and remove these while they run. */
+const ofMoves = /^(leader|follower)\.replication\.throttled\.|^replica\.alter\.log\.dirs\.io\.max/;
+/** `configType` of DescribeConfigs. */
+const types = { boolean: 1, int: 3, short: 4, long: 5, double: 6, list: 7 } as const;
+
+function resourceOf(owner: Owner, name: string): ConfigResource {
+  return { type: resourceType[owner], name: owner === 'broker' && name === defaultName ? '' : name };
+}
+
+/** Each broker answers for itself. */
+function weightOf(owner: Owner): number {
+  return owner === 'broker' ? Number.POSITIVE_INFINITY : 4;
+}
+
+/** With the defaults that apply to each resource. */
+export async function allSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
+  const found = new Map<string, Setting[]>();
+  for (const some of inRequests(names, () => weightOf(owner))) {
+    const answers = await describeConfigs(
+      client,
+      some.map((name) => resourceOf(owner, name)),
+    );
+    for (const [at, name] of some.entries()) found.set(name, answers[at]!);
+  }
+  return found;
+}
+
+function ownAmong(owner: Owner, name: string, all: readonly Setting[]): Setting[] {
+  const source = owner === 'broker' && name === defaultName ? configSource.allBrokers : configSource[owner];
+  return all.filter((each) => each.configSource === source);
+}
+
+/** The settings that were given to each resource itself. */
+export async function ownSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
+  const found = await allSettings(client, owner, names);
+  return new Map(Array.from(found, ([name, all]) => [name, ownAmong(owner, name, all)]));
+}
+
+/** Brokers answer with their own spelling of a value: `0.0` for `0`, `a,b` for `a, b`. */
+function isSame(given: string, { value, configType }: Setting): boolean {
+  const [ours, theirs] = [given.trim(), value?.trim() ?? ''];
+  if (ours === theirs) return true;
+  if (configType === types.boolean) return ours.toLowerCase() === theirs.toLowerCase();
+  if (configType === types.double) return ours !== '' && Number(ours) === Number(theirs);
+  if (configType === types.list) return ours.replaceAll(/\s*,\s*/g, ',') === theirs;
+  const isWhole = configType === types.int || configType === types.short || configType === types.long;
+  return isWhole && [ours, theirs].every((text) => /^[-+]?\d{1,30}$/.test(text)) && BigInt(ours) === BigInt(theirs);
+}
+
+interface Edit {
+  readonly name: string;
+  /** Null removes the setting. */
+  readonly values: ReadonlyMap<string, string | null>;
+  readonly change: Difference;
+}
+
+function settingEdit(
+  owner: Owner,
+  name: string,
+  wanted: GivenSettings,
+  all: readonly Setting[],
+  planning: Planning,
+): Edit {
+  const own = ownAmong(owner, name, all);
+  const values = new Map<string, string>();
+  const details: string[] = [];
+  for (const [key, given] of wanted) {
+    const unknown = owner === 'broker' ? unknownKeyNote(key) : undefined;
+    if (unknown !== undefined) planning.note(unknown);
+    const present = own.find((each) => each.name === key);
+    const isHidden = present !== undefined && present.value === null;
+    if (isHidden && !planning.setsSecrets) {
+      planning.note(`${key} of ${owner} ${name} cannot be read and stays; --set-secrets writes it`);
+      continue;
+    }
+    const value = typeof given === 'string' ? given : given.read();
+    if (present !== undefined && !isHidden && isSame(value, present)) continue;
+    values.set(key, value);
+    if (typeof given !== 'string' || isHidden || isSecretKey(key)) details.push(`${key}: (secret)`);
+    else details.push(`${key}: ${present?.value ?? '(default)'} -> ${value}`);
+  }
+  return { name, values, change: withLoss({ action: 'change', kind: owner, name, details }, values, all) };
+}
+
+function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefined, all: readonly Setting[]): Edit {
+  const stays = (key: string): boolean => {
+    if (owner === 'topic') return mustKeepRecords(name) && retentionKeys.includes(key);
+    // The controller sets this one by itself, and refuses to remove it.
+    return owner === 'broker' && name === defaultName && key === 'min.insync.replicas';
+  };
+  const others = declarable(ownAmong(owner, name, all)).filter((each) => !wanted?.has(each.name) && !stays(each.name));
+  const details = others.map((each) => `${each.name}: ${each.value}`);
+  const values = new Map(others.map((each) => [each.name, null]));
+  return {
+    name,
+    values,
+    change: withLoss({ action: 'remove', kind: `settings of ${owner}`, name, details }, values, all),
+  };
+}
+
+/** Marks a change after which the brokers delete records. */
+function withLoss(change: Difference, values: Edit['values'], before: readonly Setting[]): Difference {
+  const keys = before
+    .filter(({ name, value }) => value !== null && values.has(name) && deletesRecords(name, value, values.get(name)!))
+    .map(({ name }) => name);
+  if (keys.length === 0) return change;
+  const loss = `deletes records that are not kept under the new ${keys.join(' and ')}`;
+  return { ...change, details: [...change.details, loss], isIrreversible: true };
+}
+
+/** Hidden values can be neither exported nor put back after a removal. The cordon of all directories is a drain's. */
+function declarable(own: readonly Setting[]): Setting[] {
+  const isOfDrain = ({ name, value }: Setting): boolean =>
+    name === 'cordoned.log.dirs' && (value === '*' || value === '');
+  return own.filter((each) => each.value !== null && !ofMoves.test(each.name) && !isOfDrain(each));
+}
+
+/** The steps that give the resources of `present` the wanted settings, and no others. */
+export function configSteps(
+  owner: Owner,
+  wanted: ReadonlyMap<string, GivenSettings>,
+  present: SettingsByName,
+  planning: Planning,
+): Step[] {
+  const all = [...present];
+  const set = all.map(([name, settings]) =>
+    settingEdit(owner, name, wanted.get(name) ?? new Map(), settings, planning),
+  );
+  const removed = all.map(([name, settings]) => removalEdit(owner, name, wanted.get(name), settings));
+  return [set, removed].flatMap((edits) =>
+    stepsOf(
+      edits.filter(({ values }) => values.size > 0),
+      {
+        changeOf: ({ change }) => change,
+        send: (some, validateOnly) => alter(planning, owner, some, validateOnly),
+        validates: true,
+        weightOf: ({ values }) => weightOf(owner) * values.size,
+      },
+    ),
+  );
+}
+
+async function alter(
+  { client, declared }: Planning,
+  owner: Owner,
+  edits: readonly Edit[],
+  validateOnly: boolean,
+): Promise<void> {
+  const resources = edits.map(({ name, values }) => ({
+    resourceType: resourceType[owner],
+    resourceName: resourceOf(owner, name).name,
+    configs: Array.from(values, ([key, value]) => ({ name: key, value, configOperation: value === null ? 1 : 0 })),
+  }));
+  const place = placeOf(resourceOf(owner, edits[0]!.name));
+  const { responses } = await client.call(apiKey.IncrementalAlterConfigs, { resources, validateOnly }, place);
+  const named = declared[`${owner}s`];
+  for (const each of responses) {
+    const name = each.resourceName || defaultName;
+    const given = named.get(name) ?? new Map();
+    refuseConfigs(each, `${owner} ${name}`, 'configs' in given ? given.configs : given, named.writtenConfigs.get(name));
+  }
+}
+
+async function brokerNames(client: Client): Promise<string[]> {
+  return [defaultName, ...(await client.admin.nodes()).map(String)];
+}
+
+async function groupNames(client: Client): Promise<string[]> {
+  const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
+  refuseError(answer.errorCode, 'settings of groups');
+  return answer.configResources.map(({ resourceName }) => resourceName);
+}
+
+export async function planBrokers(planning: Planning): Promise<Step[]> {
+  const { client, declared } = planning;
+  const names = await brokerNames(client);
+  const away = [...declared.brokers.keys()].find((name) => !names.includes(name));
+  if (away !== undefined) throw new CommandError(`broker ${away} is declared, and does not run`);
+  return configSteps('broker', declared.brokers, await allSettings(client, 'broker', names), planning);
+}
+
+export async function planGroups(planning: Planning): Promise<Step[]> {
+  const { client, declared } = planning;
+  const names = new Set([...declared.groups.keys(), ...(await groupNames(client))]);
+  return configSteps('group', declared.groups, await allSettings(client, 'group', [...names]), planning);
+}
+
+export function exportedSettings(own: readonly Setting[]): { configs?: Map<string, string> } {
+  const configs = byName(declarable(own).map(({ name, value }) => [name, value!] as const));
+  return configs.size === 0 ? {} : { configs };
+}
+
+async function exportOwners({ client, note }: Sources, owner: Owner, names: readonly string[]) {
+  const exported = new Map<string, object>();
+  for (const [name, own] of await ownSettings(client, owner, names)) {
+    for (const each of own) if (each.value === null) note(`${each.name} of ${owner} ${name} is hidden and left out`);
+    if (declarable(own).length > 0) exported.set(name, exportedSettings(own));
+  }
+  return byName(exported);
+}
+
+export async function exportBrokers(sources: Sources): Promise<object> {
+  return exportOwners(sources, 'broker', await brokerNames(sources.client));
+}
+
+export async function exportGroups(sources: Sources): Promise<object> {
+  return exportOwners(sources, 'group', await groupNames(sources.client));
+}

@@ -1,0 +1,147 @@
+/** Changes the number of replicas of topics that exist. */
+import { partitionName } from '../../../../client/ask-leaders.ts';
+import type { Client } from '../../../../client/client.ts';
+import type { KnownPartition, KnownTopic } from '../../../../client/cluster.ts';
+import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
+import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { CommandError } from '../../../kit/command-error.ts';
+import { countText } from '../../../kit/count-text.ts';
+import { readDisks } from '../../balance/survey.ts';
+import { type Difference, inRequests, type Planning, type Step } from '../steps.ts';
+import type { SettingsByName } from './configs.ts';
+
+/** A partition that is being moved counts with the replicas that it will have. */
+export async function withTargetReplicas(client: Client, topics: readonly KnownTopic[]): Promise<KnownTopic[]> {
+  const moves = await listReassignments(client);
+  return topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map((each) => {
+      const move = moves.get(partitionName({ topic: topic.name, partition: each.partition }));
+      return move ? { ...each, replicas: move.replicas.filter((id) => !move.removing.includes(id)) } : each;
+    }),
+  }));
+}
+
+export interface Placing {
+  /** Of the brokers that run and are not cordoned. */
+  readonly racks: ReadonlyMap<number, string | null>;
+  /** The replicas of the topic on each broker; `resized` keeps it up to date. */
+  readonly loads: Map<number, number>;
+}
+
+/**
+ * The replicas of a partition after some were added or removed. The leader and replicas in sync stay; other racks and
+ * brokers with few replicas come first.
+ */
+export function resized(
+  { replicas, leader, inSyncReplicas }: KnownPartition,
+  count: number,
+  placing: Placing,
+): number[] {
+  const { racks, loads } = placing;
+  const isGrowing = count > replicas.length;
+  const candidates = isGrowing ? [...racks.keys()] : replicas;
+  const chosen = isGrowing ? [...replicas] : replicas.filter((id) => id === leader);
+  for (const id of replicas) loads.set(id, (loads.get(id) ?? 0) - 1);
+  while (chosen.length < count) {
+    const behind = (id: number): number => Number(!inSyncReplicas.includes(id));
+    const sameRack = (id: number): number => chosen.filter((other) => racks.get(other) === racks.get(id)).length;
+    const load = (id: number): number => loads.get(id) ?? 0;
+    const order = (a: number, b: number) =>
+      behind(a) - behind(b) ||
+      Number(racks.has(b)) - Number(racks.has(a)) ||
+      sameRack(a) - sameRack(b) ||
+      load(a) - load(b) ||
+      a - b;
+    chosen.push(candidates.filter((id) => !chosen.includes(id)).sort(order)[0]!);
+  }
+  for (const id of chosen) loads.set(id, (loads.get(id) ?? 0) + 1);
+  return isGrowing ? chosen : replicas.filter((id) => chosen.includes(id));
+}
+
+export async function replicationSteps(
+  { client, declared }: Planning,
+  present: readonly KnownTopic[],
+  settings: SettingsByName,
+): Promise<Step[]> {
+  const differs = ({ name, partitions }: KnownTopic): boolean => {
+    const count = declared.topics.get(name)!.replication;
+    return count !== undefined && partitions.some(({ replicas }) => replicas.length !== count);
+  };
+  if (!present.some(differs)) return [];
+  const brokers = await readBrokers(client);
+  const topics = (await withTargetReplicas(client, present)).filter(differs);
+  return topics.map((topic, at) => {
+    const count = declared.topics.get(topic.name)!.replication!;
+    const moves = movesOf(topic, count, brokers);
+    const minInSync = Number(settings.get(topic.name)!.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1);
+    const change = changeOf(topic, count);
+    const risk =
+      count === 1 ? 'a single copy of its records' : `fewer replicas than its min.insync.replicas of ${minInSync}`;
+    return {
+      changes: [change],
+      needsLease: true,
+      ...(change.isIrreversible &&
+        count < Math.max(2, minInSync) && { question: `Leave topic ${topic.name} with ${risk}?` }),
+      // One check covers all topics.
+      ...(at === 0 && { check: () => refuseChanged(client, topics) }),
+      carryOut: async () => {
+        for (const some of inRequests(moves)) {
+          const [refused] = await alterReassignments(client, some, true);
+          if (refused !== undefined) throw new CommandError(`partition ${partitionName(refused)}: ${refused.text}`);
+        }
+      },
+    };
+  });
+}
+
+interface Brokers extends Pick<Placing, 'racks'> {
+  readonly cordoned: readonly number[];
+}
+
+async function readBrokers(client: Client): Promise<Brokers> {
+  const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
+  const disks = await Promise.all(brokers.map(({ nodeId }) => readDisks(client, nodeId, [])));
+  const open = brokers.filter((_, at) => !disks[at].isCordoned);
+  return {
+    racks: new Map(open.map(({ nodeId, rack }) => [nodeId, rack])),
+    cordoned: brokers.filter((each) => !open.includes(each)).map(({ nodeId }) => nodeId),
+  };
+}
+
+/** Throws CommandError for what the controller would refuse, because it cannot validate a reassignment beforehand. */
+function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordoned }: Brokers) {
+  if (count > racks.size && partitions.some(({ replicas }) => replicas.length < count)) {
+    const open = `${racks.size} brokers run${cordoned.length > 0 ? ' that are not cordoned' : ''}`;
+    throw new CommandError(`topic ${name} cannot get ${count} replicas, because ${open}`);
+  }
+  const loads = new Map<number, number>();
+  for (const { replicas } of partitions) for (const id of replicas) loads.set(id, (loads.get(id) ?? 0) + 1);
+  const moves = partitions
+    .filter(({ replicas }) => replicas.length !== count)
+    .map((each) => ({ topic: name, partition: each.partition, replicas: resized(each, count, { racks, loads }) }));
+  const closed = cordoned.find((id) => moves.some(({ replicas }) => replicas.includes(id)));
+  if (closed === undefined) return moves;
+  throw new CommandError(`topic ${name} cannot be reassigned while it has replicas on the cordoned broker ${closed}`);
+}
+
+function changeOf({ name, partitions }: KnownTopic, count: number): Difference {
+  const before = [...new Set(partitions.map(({ replicas }) => replicas.length))];
+  const details = [`replication: ${before.join(' and ')} -> ${count}`];
+  const deleted = partitions.reduce((sum, { replicas }) => sum + Math.max(0, replicas.length - count), 0);
+  if (deleted === 0) return { action: 'change', kind: 'topic', name, details };
+  details.push(`deletes ${countText(deleted, 'replica')} from the brokers' disks`);
+  return { action: 'change', kind: 'topic', name, details, isIrreversible: true };
+}
+
+/** Another command may have moved replicas while the user read the question, or while `apply` waited for the lease. */
+async function refuseChanged(client: Client, planned: readonly KnownTopic[]): Promise<void> {
+  const placement = ({ id, partitions }: KnownTopic): string =>
+    JSON.stringify([id, partitions.map(({ replicas }) => replicas)]);
+  const now = new Set((await withTargetReplicas(client, await client.admin.allTopics())).map(placement));
+  const changed = planned.find((topic) => !now.has(placement(topic)));
+  if (changed === undefined) return;
+  throw new CommandError(
+    `The replicas of topic ${changed.name} have changed meanwhile. Nothing was changed; run the command again.`,
+  );
+}

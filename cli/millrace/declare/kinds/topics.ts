@@ -1,0 +1,176 @@
+import type { Client } from '../../../../client/client.ts';
+import type { KnownTopic } from '../../../../client/cluster.ts';
+import { refuseError } from '../../../../client/errors.ts';
+import { restoreKey } from '../../../../engine/base/restore.ts';
+import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { CommandError } from '../../../kit/command-error.ts';
+import { namesText } from '../../balance/explain.ts';
+import type { DeclaredTopic } from '../declared.ts';
+import { byName, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { isSecretKey, refuseConfigs } from './config-texts.ts';
+import { allSettings, configSteps, exportedSettings, ownSettings, type SettingsByName } from './configs.ts';
+import { replicationSteps, withTargetReplicas } from './replication.ts';
+import { isServerTopic, withoutRetention } from './server-topics.ts';
+
+const timeoutMs = 30_000;
+
+export async function planTopics(planning: Planning): Promise<Step[]> {
+  const { client, declared, note } = planning;
+  const present = await client.admin.allTopics();
+  const names = new Set(present.map(({ name }) => name));
+  const all = await allSettings(
+    client,
+    'topic',
+    [...declared.topics.keys()].filter((name) => names.has(name)),
+  );
+  const restoring = new Set(beingRestored(all));
+  if (restoring.size > 0)
+    note(`topics stay as they are until their restore has finished (${namesText([...restoring])})`);
+  const settings = new Map([...all].filter(([name]) => !restoring.has(name)));
+  const kept = present.filter(({ name }) => settings.has(name));
+  const topics = Array.from(declared.topics, ([name, topic]) => {
+    return [name, { ...topic, configs: withoutRetention(name, topic.configs, !names.has(name), note) }] as const;
+  });
+  const wanted = new Map(topics.map(([name, { configs }]) => [name, configs]));
+  return [
+    ...creationSteps(
+      planning,
+      topics.filter(([name]) => !names.has(name)),
+    ),
+    // New partitions get as many replicas as the old ones are going to have.
+    ...(await replicationSteps(planning, kept, settings)),
+    ...growthSteps(planning, kept),
+    ...configSteps('topic', wanted, settings, planning),
+    ...deletionSteps(client, undeclaredTopics(planning, present)),
+  ];
+}
+
+/** Their configs are temporary. Changing them would open a partial topic to clients, or delete restored records. */
+function beingRestored(settings: SettingsByName): string[] {
+  const isMark = ({ name, value }: { name: string; value: string | null }) => name === restoreKey && Boolean(value);
+  return [...settings].filter(([, own]) => own.some(isMark)).map(([name]) => name);
+}
+
+function undeclaredTopics({ declared, noteKept }: Planning, present: readonly KnownTopic[]): KnownTopic[] {
+  const { topics, keptTopics, keptPrefixes, complete } = declared;
+  const isKept = (name: string): boolean =>
+    topics.has(name) || keptTopics.has(name) || keptPrefixes.some((prefix) => name.startsWith(prefix));
+  const others = present.filter((topic) => !isKept(topic.name) && !isServerTopic(topic));
+  if (complete.has('topics') || others.length === 0) return others;
+  const names = namesText(others.map(({ name }) => name));
+  noteKept(
+    `topics without a KafkaTopic stay, as under Strimzi (${names}); a further file with \`topics: {}\` prunes them`,
+  );
+  return [];
+}
+
+function creationSteps({ client, declared }: Planning, topics: readonly (readonly [string, DeclaredTopic])[]): Step[] {
+  return stepsOf(topics, {
+    changeOf: ([name, { partitions, replication, configs }]) => {
+      const settings = Array.from(
+        configs,
+        ([key, value]) => `${key}: ${typeof value === 'string' && !isSecretKey(key) ? value : '(secret)'}`,
+      );
+      const sizes = [`partitions: ${partitions ?? '(default)'}`, `replication: ${replication ?? '(default)'}`];
+      return { action: 'add', kind: 'topic', name, details: [...sizes, ...settings] };
+    },
+    send: async (some, validateOnly) => {
+      const wanted = some.map(([name, { partitions = -1, replication = -1, configs }]) => ({
+        name,
+        numPartitions: partitions,
+        replicationFactor: replication,
+        configs: Array.from(configs, ([key, value]) => ({
+          name: key,
+          value: typeof value === 'string' ? value : value.read(),
+        })),
+      }));
+      const answer = await client.call(
+        apiKey.CreateTopics,
+        { topics: wanted, timeoutMs, validateOnly },
+        { controller: true },
+      );
+      for (const each of answer.topics) {
+        const { configs } = declared.topics.get(each.name)!;
+        refuseConfigs(each, `topic ${each.name}`, configs, declared.topics.writtenConfigs.get(each.name));
+      }
+    },
+    validates: true,
+    weightOf: ([, { partitions = 10, configs }]) => 1 + partitions + configs.size,
+  });
+}
+
+function growthSteps({ client, declared }: Planning, present: readonly KnownTopic[]): Step[] {
+  const growing = present.flatMap(({ name, partitions: { length: before } }) => {
+    const count = declared.topics.get(name)!.partitions ?? before;
+    if (count >= before) return count === before ? [] : { name, before, count };
+    throw new CommandError(
+      `topic ${name} has ${before} partitions and cannot shrink to ${count}: records would be lost`,
+    );
+  });
+  return stepsOf(growing, {
+    changeOf: ({ name, before, count }) => {
+      return {
+        action: 'change',
+        kind: 'topic',
+        name,
+        details: [`partitions: ${before} -> ${count}`, 'keys get other partitions, so their order is lost'],
+        isIrreversible: true,
+      };
+    },
+    send: async (some, validateOnly) => {
+      const topics = some.map(({ name, count }) => ({ name, count, assignments: null }));
+      const answer = await client.call(
+        apiKey.CreatePartitions,
+        { topics, timeoutMs, validateOnly },
+        { controller: true },
+      );
+      for (const each of answer.results) refuseError(each.errorCode, `topic ${each.name}`, each.errorMessage);
+    },
+    validates: true,
+    weightOf: ({ before, count }) => count - before,
+  });
+}
+
+function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
+  return stepsOf(topics, {
+    changeOf: ({ name }) => ({
+      action: 'remove',
+      kind: 'topic',
+      name,
+      details: ['with all its records'],
+      isIrreversible: true,
+    }),
+    send: async (some) => {
+      // By id: a topic that got the name while the user thought about the question was not shown.
+      const request = { topics: some.map(({ id }) => ({ name: null, topicId: id })), timeoutMs };
+      const { responses } = await client.call(apiKey.DeleteTopics, request, { controller: true });
+      for (const each of responses)
+        refuseError(each.errorCode, `topic ${each.name ?? each.topicId}`, each.errorMessage);
+    },
+  });
+}
+
+export async function exportTopics({ client }: Sources): Promise<object> {
+  const all = await client.admin.allTopics();
+  const topics = await withTargetReplicas(
+    client,
+    all.filter((topic) => !isServerTopic(topic)),
+  );
+  const settings = await ownSettings(
+    client,
+    'topic',
+    topics.map(({ name }) => name),
+  );
+  const restoring = beingRestored(settings);
+  if (restoring.length > 0) {
+    throw new CommandError(`the configs of ${namesText(restoring)} are temporary until their restore has finished`);
+  }
+  return byName(
+    topics.map(({ name, partitions }) => {
+      const counts = new Set(partitions.map(({ replicas }) => replicas.length));
+      // One number for partitions that differ would make `apply` change them.
+      const replication = counts.size === 1 ? [...counts][0] : undefined;
+      return [name, { partitions: partitions.length, replication, ...exportedSettings(settings.get(name)!) }] as const;
+    }),
+  );
+}

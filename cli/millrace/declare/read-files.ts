@@ -1,0 +1,52 @@
+import { readdirSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { CommandError } from '../../kit/command-error.ts';
+import { Declared } from './declared.ts';
+import { parseFields, readText } from './field.ts';
+import { isJulie, readJulie } from './formats/julie.ts';
+import { isOwn, readOwn } from './formats/own.ts';
+import { isKubernetes, readStrimzi } from './formats/strimzi.ts';
+
+/** Reads files, and the YAML files in folders. Each document tells its format by its fields. Throws CommandError. */
+export function readFiles(paths: readonly string[], secrets?: string): Declared {
+  const declared = new Declared();
+  const files = paths.flatMap((path) => filesIn(path, /\.ya?ml$/i) ?? path);
+  for (const file of files) {
+    for (const root of parseFields(file, readText(file))) {
+      if (isKubernetes(root)) readStrimzi(root, declared, secrets);
+      else if (isJulie(root)) readJulie(root, declared);
+      else readOwn(root, declared);
+    }
+  }
+  const named = new Set(files.map((file) => resolve(file)));
+  for (const file of paths.flatMap((path) => filesIn(path, /\.json$/i) ?? [])) {
+    if (named.has(resolve(file)) || !mayDeclare(file)) continue;
+    declared.doubts.push(`${file} is not read, because JSON files in a folder may be schemas; name it as an argument`);
+  }
+  if (declared.kinds.size + declared.keptPrincipals.size === 0) {
+    throw new CommandError([`Nothing is declared in ${paths.join(', ')}`, ...declared.doubts].join('\n'));
+  }
+  return declared;
+}
+
+/** False only for a file that is readable and clearly something else, such as a schema. */
+function mayDeclare(file: string): boolean {
+  try {
+    return parseFields(file, readText(file)).some(
+      (root) => root.isMap && (isKubernetes(root) || isJulie(root) || isOwn(root)),
+    );
+  } catch (error) {
+    if (error instanceof CommandError) return true;
+    throw error;
+  }
+}
+
+/** Null if the path is no folder. */
+function filesIn(path: string, pattern: RegExp): string[] | null {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return null;
+  const names = readdirSync(path, { recursive: true, encoding: 'utf8' });
+  return names
+    .filter((name) => pattern.test(name) && !/(^|[\\/])\./.test(name))
+    .sort()
+    .map((name) => join(path, name));
+}

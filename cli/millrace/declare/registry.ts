@@ -1,0 +1,61 @@
+import { unescape as decoded } from 'node:querystring';
+import { CommandError } from '../../kit/command-error.ts';
+
+const timeoutMs = 60_000;
+
+/** A client of a schema registry: Millrace's or Confluent's. */
+export class Registry {
+  /** Without name and password. */
+  private readonly address: string;
+  private readonly headers: Record<string, string> = { 'content-type': 'application/vnd.schemaregistry.v1+json' };
+
+  /** Throws CommandError. */
+  constructor(url: string) {
+    const parsed = URL.parse(url);
+    if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
+      throw new CommandError('--registry must be an address such as http://127.0.0.1:8081');
+    }
+    this.address = `${parsed.origin}${parsed.pathname.replace(/\/+$/, '')}`;
+    if (parsed.username === '') return;
+    const pair = `${decoded(parsed.username)}:${decoded(parsed.password)}`;
+    this.headers.authorization = `Basic ${Buffer.from(pair).toString('base64')}`;
+  }
+
+  /** Undefined: the subject or the schema is not there. Throws CommandError. */
+  async find<T>(method: string, path: string, body?: object): Promise<T | undefined> {
+    const { status, answer } = await this.exchange(method, path, body);
+    return status === 404 && typeof answer?.error_code === 'number' && answer.error_code > 40_400
+      ? undefined
+      : this.accepted<T>(path, status, answer);
+  }
+
+  /** Throws CommandError. */
+  async call<T>(method: string, path: string, body?: object): Promise<T> {
+    const { status, answer } = await this.exchange(method, path, body);
+    return this.accepted<T>(path, status, answer);
+  }
+
+  private accepted<T>(path: string, status: number, answer: Answer): T {
+    if (status === 200) return answer as T;
+    throw new CommandError(`${this.address}${path}: ${answer?.message ?? 'refused'} (status ${status})`);
+  }
+
+  private async exchange(method: string, path: string, body?: object): Promise<{ status: number; answer: Answer }> {
+    try {
+      const response = await fetch(`${this.address}${path}`, {
+        method,
+        headers: this.headers,
+        body: body === undefined ? null : JSON.stringify(body),
+        signal: AbortSignal.timeout(timeoutMs),
+      });
+      const isJson = response.headers.get('content-type')?.includes('json') === true;
+      if (!isJson) throw new Error(`its answer has status ${response.status} and is no JSON`);
+      return { status: response.status, answer: (await response.json()) as Answer };
+    } catch (error) {
+      const { message } = ((error as Error).cause ?? error) as Error;
+      throw new CommandError(`no schema registry answers at ${this.address}: ${message}`);
+    }
+  }
+}
+
+type Answer = { readonly error_code?: number; readonly message?: string } | null;

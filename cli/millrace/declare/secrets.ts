@@ -1,0 +1,29 @@
+import { CommandError } from '../../kit/command-error.ts';
+import { type Field, readText } from './field.ts';
+
+/** A value that stands outside the declaring file and is never printed. It is read only when it is needed. */
+export interface Secret {
+  /** Throws CommandError. */
+  read(): string;
+}
+
+/** Reads `{env: NAME}` or `{file: PATH}`. */
+export function secretOf(field: Field): Secret {
+  const form = 'must be {env: NAME} or {file: PATH}, so that the secret stays out of this file';
+  if (!field.isMap || field.entries().size !== 1) field.refuse(form);
+  const { env, file } = field.only('env', 'file');
+  if (env.isAbsent) return secretInFile(file.path());
+  const name = env.text();
+  return { read: () => process.env[name] || field.refuse(`needs the variable ${name}, which is not set`) };
+}
+
+export function secretInFile(path: string): Secret {
+  return {
+    read: () => {
+      // Editors end a file with a line break, which is no part of the secret.
+      const text = readText(path).replace(/\n$/, '');
+      if (text === '') throw new CommandError(`${path} is empty, and should hold a secret`);
+      return text;
+    },
+  };
+}

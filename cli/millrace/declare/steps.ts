@@ -1,0 +1,88 @@
+import type { Client } from '../../../client/client.ts';
+import type { ScramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
+import type { Declared } from './declared.ts';
+import type { Registry } from './registry.ts';
+
+/** One difference between the files and the cluster. */
+export interface Difference {
+  readonly action: 'add' | 'change' | 'remove';
+  /** For example `topic`. */
+  readonly kind: string;
+  readonly name: string;
+  readonly details: readonly string[];
+  /** The change cannot be undone, and `details` say what it destroys. */
+  readonly isIrreversible?: true;
+}
+
+/** Changes that are made together. */
+export interface Step {
+  readonly changes: readonly Difference[];
+  /** Asks the cluster whether it would accept them. */
+  check?(): Promise<void>;
+  carryOut(): Promise<void>;
+  /** It reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
+  readonly needsLease?: true;
+  /** The user must confirm it, even without `--prune`. */
+  readonly question?: string;
+}
+
+export interface Sources {
+  readonly client: Client;
+  /** Undefined: the user named none. */
+  readonly registry: Registry | undefined;
+  /** Tells the user something that is no change. */
+  note(text: string): void;
+}
+
+export interface Planning extends Sources {
+  readonly declared: Declared;
+  /** Secrets are written even if the cluster has them already. */
+  readonly setsSecrets: boolean;
+  /** The SASL user that this command is authenticated as. */
+  readonly ownUser: string | undefined;
+  /** That user, super users and the brokers' users are pruned like any other. */
+  readonly prunesProtected: boolean;
+  /** Tells why `--prune` keeps something. */
+  noteKept(text: string): void;
+  /** Undefined: the listener does not let a client try. */
+  logsIn(user: string, mechanism: ScramMechanism, password: string): Promise<boolean | undefined>;
+}
+
+/** Controllers refuse requests that need more than 10,000 records. */
+const mostWeight = 2000;
+
+/** Cuts things into lists that fit into one request each. */
+export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
+  const lists: T[][] = [];
+  let room = 0;
+  for (const thing of things) {
+    const weight = weightOf(thing);
+    if (weight > room) {
+      lists.push([]);
+      room = mostWeight;
+    }
+    lists.at(-1)!.push(thing);
+    room -= weight;
+  }
+  return lists;
+}
+
+export interface StepKind<T> {
+  changeOf(thing: T): Difference;
+  send(things: readonly T[], validateOnly: boolean): Promise<void>;
+  /** Whether `send` heeds `validateOnly`. */
+  readonly validates?: true;
+  readonly weightOf?: (thing: T) => number;
+}
+
+export function stepsOf<T>(things: readonly T[], { changeOf, send, validates, weightOf }: StepKind<T>): Step[] {
+  return inRequests(things, weightOf).map((list) => ({
+    changes: list.map(changeOf),
+    ...(validates ? { check: () => send(list, true) } : {}),
+    carryOut: () => send(list, false),
+  }));
+}
+
+export function byName<T>(things: Iterable<readonly [string, T]>): Map<string, T> {
+  return new Map([...things].sort(([a], [b]) => (a < b ? -1 : 1)));
+}

@@ -1,0 +1,90 @@
+/** What to change for each obstacle on the way of a client. */
+import { isIP } from 'node:net';
+import { type Address, addressText } from '../../../client/addresses.ts';
+import type { Reached } from './probe.ts';
+
+/** A line of a node's properties file. */
+export interface PropertyLine {
+  readonly file: string;
+  /** Null if the file lacks the key. */
+  readonly line: number | null;
+}
+
+export interface Obstacle {
+  readonly what: string;
+  readonly advice: string;
+}
+
+export function obstacleAt(address: Address, reached: Exclude<Reached, { kind: 'kafka' }>): Obstacle {
+  const where = addressText(address);
+  switch (reached.kind) {
+    case 'unknown-name':
+      return {
+        what: reached.why,
+        advice: 'Check the spelling, or add the name to DNS or to /etc/hosts of this machine.',
+      };
+    case 'refused':
+      return {
+        what: reached.why,
+        advice: `Check that the node runs, and that \`listeners\` in its properties file names port ${address.port} and an address that other machines reach (0.0.0.0 for all; 127.0.0.1 is for its own machine alone).`,
+      };
+    case 'silent':
+    case 'unreachable':
+      return {
+        what: reached.why,
+        advice: `Something between here and there drops the connection: look at firewalls and security groups for port ${address.port}, and at the routing between the networks.`,
+      };
+    case 'insecure':
+      return {
+        what: reached.why,
+        advice: 'Compare the `ssl.` and `sasl.` keys in the file of `--command-config` with those of the listener.',
+      };
+    case 'tls':
+      return {
+        what: `${where} speaks TLS${certificateText(reached)}`,
+        advice:
+          'Set `security.protocol=SSL` (or SASL_SSL) in the client, and `ssl.truststore.location` if its certificate is not signed by a public authority.',
+      };
+    case 'http':
+      return {
+        what: `${where} is a web server, no Kafka listener`,
+        advice:
+          'Use the port of `listeners`. Port 9644 has metrics; 8081 and 8082 are often a schema registry and a REST proxy.',
+      };
+    case 'mute':
+      return {
+        what: `${where} takes connections but does not speak Kafka's protocol (${reached.why})`,
+        advice: 'Check that the port belongs to a Kafka broker, and that no proxy stands before it.',
+      };
+  }
+}
+
+function certificateText({ certificate }: Extract<Reached, { kind: 'tls' }>): string {
+  const name = certificate.subject?.CN;
+  return name === undefined ? '' : `, with a certificate for ${String(name)} until ${certificate.valid_to}`;
+}
+
+/** The line that would make a broker advertise an address that this client reaches. */
+export function nameAddress(
+  asked: Address,
+  member: Address & { readonly nodeId: number },
+  place: PropertyLine | null,
+): string {
+  const file = place === null ? `the properties file of node ${member.nodeId}` : placeText(place);
+  // Under the same host only the port can be wrong, and the one that was asked has answered.
+  const port = asked.host === member.host ? asked.port : member.port;
+  const line = `advertised.listeners=PLAINTEXT://${addressText({ host: asked.host, port })}`;
+  const why =
+    isOwnMachine(member.host) && !isOwnMachine(asked.host)
+      ? `${member.host} means each machine itself, so only clients on the broker's machine arrive.`
+      : 'Clients connect to the address that a broker advertises.';
+  return `${why} In ${file}, set for the listener that this client uses: ${line} (keep the other listeners that stand there), and start the node again.`;
+}
+
+function placeText({ file, line }: PropertyLine): string {
+  return line === null ? `${file} (the key is not there yet)` : `${file}, line ${line}`;
+}
+
+function isOwnMachine(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+}

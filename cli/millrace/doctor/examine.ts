@@ -1,0 +1,145 @@
+/** Walks the way of a client that connects, and says at the first obstacle what to change, and where. */
+import { isIP } from 'node:net';
+import { type Address, addressText } from '../../../client/addresses.ts';
+import type { KnownBroker } from '../../../client/broker.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { describeMembers } from '../../../client/quorum.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import { nameAddress, type Obstacle, obstacleAt, type PropertyLine } from './advice.ts';
+import { type Protection, probeTimeoutMs, reach, resolveName } from './probe.ts';
+import { quorumWarnings } from './quorum-warnings.ts';
+
+export interface Finding {
+  readonly isGood: boolean;
+  readonly what: string;
+  /** Clients can connect, but somebody must act. */
+  readonly isWarning?: true;
+  /** What to do; only with what is wrong, and with warnings. */
+  readonly advice?: string;
+}
+
+interface Member extends Address {
+  readonly nodeId: number;
+}
+
+/** @param placeOf the properties file of a node, as far as this machine knows it. */
+export async function* examine(
+  address: Address,
+  placeOf: (nodeId: number) => PropertyLine | null,
+  protection: Protection = {},
+): AsyncGenerator<Finding, void, void> {
+  const addresses = await resolveName(address.host);
+  if (addresses !== null && isIP(address.host) === 0) yield good(`${address.host} is ${addresses.join(', ')}`);
+  const reached = await reach(address, protection);
+  if (reached.kind !== 'kafka') {
+    yield bad(obstacleAt(address, reached));
+    return;
+  }
+  const { broker } = reached;
+  try {
+    yield good(
+      `${addressText(address)} takes connections and speaks Kafka's protocol ${protection.tls === undefined ? 'in plain text' : 'over TLS'}`,
+    );
+    if (!broker.serves(apiKey.Metadata)) {
+      yield bad({
+        what: `${addressText(address)} is a controller's listener`,
+        advice: 'Clients connect to a broker: use the port of `listeners` that is not in `controller.listener.names`.',
+      });
+      return;
+    }
+    yield* examineMembers(address, broker, placeOf, protection);
+  } finally {
+    await broker.connection.close();
+  }
+}
+
+async function* examineMembers(
+  address: Address,
+  broker: KnownBroker,
+  placeOf: (nodeId: number) => PropertyLine | null,
+  protection: Protection,
+): AsyncGenerator<Finding, void, void> {
+  const answer = await askMetadata(broker);
+  if (answer === null) {
+    yield bad({
+      what: `${addressText(address)} closes the connection when it is asked for the cluster's members`,
+      advice:
+        'The listener wants a log-in: set `security.protocol=SASL_PLAINTEXT` (or SASL_SSL), `sasl.mechanism` and `sasl.jaas.config` in the client.',
+    });
+    return;
+  }
+  const { clusterId, members } = answer;
+  yield good(
+    `cluster ${clusterId ?? '(without an id)'} has ${members.length} ${members.length === 1 ? 'broker' : 'brokers'}`,
+  );
+  for (const member of members) yield await examineMember(address, member, clusterId, placeOf, protection);
+  yield* examineQuorum(address, broker);
+}
+
+/** Only callers that may describe the cluster get an answer. */
+async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGenerator<Finding, void, void> {
+  if (!broker.serves(apiKey.DescribeQuorum)) return;
+  try {
+    const members = await describeMembers((key, request) => broker.call(key, request, { timeoutMs: probeTimeoutMs }));
+    for (const warning of quorumWarnings(members, addressText(address))) {
+      yield { isGood: true, isWarning: true, ...warning };
+    }
+  } catch (error) {
+    if (!(error instanceof KafkaError) && !(error instanceof NoAnswer)) throw error;
+    yield good(`the controllers cannot be examined (${error.message})`);
+  }
+}
+
+async function askMetadata(
+  broker: KnownBroker,
+): Promise<{ readonly clusterId: string | null; readonly members: readonly Member[] } | null> {
+  try {
+    const { clusterId, brokers } = await broker.call(apiKey.Metadata, { topics: [] }, { timeoutMs: probeTimeoutMs });
+    return { clusterId, members: brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port })) };
+  } catch (error) {
+    if (error instanceof NoAnswer && error.reason === 'disconnected') return null;
+    throw error;
+  }
+}
+
+/** Clients connect to the address that a broker advertises, whatever address they began with. */
+async function examineMember(
+  asked: Address,
+  member: Member,
+  clusterId: string | null,
+  placeOf: (nodeId: number) => PropertyLine | null,
+  protection: Protection,
+): Promise<Finding> {
+  const where = addressText(member);
+  const reached = await reach(member, protection);
+  const advice = nameAddress(asked, member, placeOf(member.nodeId));
+  if (reached.kind !== 'kafka') {
+    const { what } = obstacleAt(member, reached);
+    return bad({ what: `broker ${member.nodeId} tells clients to connect to ${where}, but ${what}`, advice });
+  }
+  const { broker } = reached;
+  try {
+    if (await isSomebodyElse(broker, member.nodeId, clusterId)) {
+      return bad({
+        what: `broker ${member.nodeId} tells clients to connect to ${where}, but another node answers there`,
+        advice,
+      });
+    }
+    return good(`broker ${member.nodeId} tells clients to connect to ${where}, and answers there`);
+  } finally {
+    await broker.connection.close();
+  }
+}
+
+/** Brokers before 4.4 do not compare the ids in the request. */
+async function isSomebodyElse(broker: KnownBroker, nodeId: number, clusterId: string | null): Promise<boolean> {
+  const request = { clientSoftwareName: 'millrace-doctor', clientSoftwareVersion: '1', clusterId, nodeId };
+  const firstVersionWithIds = 5;
+  if (broker.versionOf(apiKey.ApiVersions) < firstVersionWithIds) return false;
+  const answer = await broker.call(apiKey.ApiVersions, request, { timeoutMs: probeTimeoutMs });
+  return answer.errorCode === errorCode.REBOOTSTRAP_REQUIRED;
+}
+
+const good = (what: string): Finding => ({ isGood: true, what });
+const bad = ({ what, advice }: Obstacle): Finding => ({ isGood: false, what, advice });

@@ -1,0 +1,108 @@
+/** What answers at an address: the questions that a Kafka client's connection depends on, asked one by one. */
+import { lookup } from 'node:dns/promises';
+import { connect as connectPlain } from 'node:net';
+import { connect as connectTls, type PeerCertificate } from 'node:tls';
+import { type Address, addressText } from '../../../client/addresses.ts';
+import { KnownBroker } from '../../../client/broker.ts';
+import type { ConnectionOptions } from '../../../client/connection.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import type { ConnectSettings } from '../../../client/settings.ts';
+import { TlsClient } from '../../../engine/io/net/tls-client.ts';
+
+/** How long each question may take. A firewall that drops packets is found by this. */
+export const probeTimeoutMs = 5000;
+
+const options: ConnectionOptions = {
+  clientId: 'millrace-doctor',
+  connectTimeoutMs: probeTimeoutMs,
+  requestTimeoutMs: probeTimeoutMs,
+  maxAnswerBytes: 64 * 1024 * 1024,
+};
+
+export type Reached =
+  | { readonly kind: 'kafka'; readonly broker: KnownBroker }
+  | { readonly kind: 'unknown-name'; readonly why: string }
+  | { readonly kind: 'refused' | 'silent' | 'unreachable'; readonly why: string }
+  /** The server speaks Kafka's protocol, but the two sides do not agree on certificates or users. */
+  | { readonly kind: 'insecure'; readonly why: string }
+  /** Takes connections, and speaks something else. */
+  | { readonly kind: 'tls'; readonly certificate: PeerCertificate }
+  | { readonly kind: 'http' | 'mute'; readonly why: string };
+
+/** The addresses of a host name; null if it has none. */
+export async function resolveName(host: string): Promise<readonly string[] | null> {
+  try {
+    return (await lookup(host, { all: true })).map(({ address }) => address);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall !== 'getaddrinfo') throw error;
+    return null;
+  }
+}
+
+/** The client's settings for TLS and log-ins. */
+export type Protection = Pick<ConnectSettings, 'tls' | 'logIn'>;
+
+/** Connects as a client does. The broker's connection is the caller's to close. */
+export async function reach(address: Address, { tls, logIn }: Protection): Promise<Reached> {
+  if ((await resolveName(address.host)) === null) {
+    return { kind: 'unknown-name', why: `this machine finds no address for the name ${address.host}` };
+  }
+  try {
+    const secured = tls && (async () => new TlsClient(await tls()));
+    return { kind: 'kafka', broker: await KnownBroker.connect(address, { ...options, tls: secured, logIn }) };
+  } catch (error) {
+    if (!(error instanceof NoAnswer) && !(error instanceof KafkaError)) throw error;
+    if (error instanceof NoAnswer && error.reason === 'unreachable') return unreachable(address, error);
+    const isRefused = error instanceof KafkaError && logIn !== undefined;
+    if (isRefused || (error instanceof NoAnswer && error.reason === 'insecure')) {
+      return { kind: 'insecure', why: error.message };
+    }
+    return (await speaksTls(address)) ?? (await speaksHttp(address)) ?? { kind: 'mute', why: error.message };
+  }
+}
+
+function unreachable(address: Address, error: NoAnswer): Reached {
+  const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
+  const where = addressText(address);
+  if (code === 'ECONNREFUSED') return { kind: 'refused', why: `nothing listens on ${where}` };
+  if (code === undefined) return { kind: 'silent', why: `${where} did not answer in ${probeTimeoutMs / 1000} s` };
+  return { kind: 'unreachable', why: error.message };
+}
+
+function speaksTls({ host, port }: Address): Promise<Reached | null> {
+  return new Promise((resolve) => {
+    // Nothing is sent over this connection: an unknown certificate is a finding, not a danger.
+    const socket = connectTls({ host, port, rejectUnauthorized: false, timeout: probeTimeoutMs });
+    const end = (result: Reached | null): void => {
+      socket.destroy();
+      resolve(result);
+    };
+    socket.once('secureConnect', () => end({ kind: 'tls', certificate: socket.getPeerCertificate() }));
+    // Some servers ask for a client's certificate first, and say so in an alert.
+    socket.once('error', ({ message }) =>
+      end(/alert/i.test(message) ? { kind: 'tls', certificate: noCertificate } : null),
+    );
+    socket.once('timeout', () => end(null));
+    socket.once('close', () => end(null));
+  });
+}
+
+const noCertificate = {} as PeerCertificate;
+
+function speaksHttp(address: Address): Promise<Reached | null> {
+  return new Promise((resolve) => {
+    const socket = connectPlain({ ...address, timeout: probeTimeoutMs });
+    const end = (result: Reached | null): void => {
+      socket.destroy();
+      resolve(result);
+    };
+    socket.once('connect', () => socket.write('HEAD / HTTP/1.0\r\n\r\n'));
+    socket.once('data', (bytes) => {
+      const isHttp = bytes.toString('latin1', 0, 5) === 'HTTP/';
+      end(isHttp ? { kind: 'http', why: `${addressText(address)} is a web server` } : null);
+    });
+    socket.once('error', () => end(null));
+    socket.once('timeout', () => end(null));
+    socket.once('close', () => end(null));
+  });
+}

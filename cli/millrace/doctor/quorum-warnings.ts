@@ -1,0 +1,32 @@
+/** Controllers that count for a majority and are not there, so that the next one to fail may stop the cluster. */
+import { type LostVoter, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
+import type { Obstacle } from './advice.ts';
+
+/** @param server a broker's address, for the commands that the advice names. */
+export function quorumWarnings(members: readonly QuorumMember[], server: string): Obstacle[] {
+  const lost = lostVoters(members);
+  const voters = members.filter(({ role }) => role !== 'observer').length;
+  const left = voters - lost.length;
+  const majority = Math.floor(voters / 2) + 1;
+  const risk = left > majority ? '' : ' The cluster stops when another one fails.';
+  return lost.map((voter) => ({
+    what: `controller ${voter.id} ${faultOf(voter)}: ${left} of ${voters} voters are left.${risk}`,
+    advice: adviceFor(voter, server),
+  }));
+}
+
+function faultOf({ isReplaced }: LostVoter): string {
+  return isReplaced
+    ? 'has no vote, because its former directory still has it'
+    : 'does not answer, but its vote still counts';
+}
+
+function adviceFor({ id, directoryId, isReplaced }: LostVoter, server: string): string {
+  const tool = `bin/kafka-metadata-quorum.sh --bootstrap-server ${server}`;
+  const remove = `${tool} remove-controller --controller-id ${id} --controller-directory-id ${directoryId}`;
+  if (isReplaced) {
+    return `Type on node ${id}, with its properties file:\n  ${remove}\n  ${tool} --command-config config/server.properties add-controller`;
+  }
+  const start = `Start node ${id} again.`;
+  return directoryId === null ? start : `${start} If it is gone for good, take its vote away:\n  ${remove}`;
+}

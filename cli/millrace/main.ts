@@ -1,0 +1,97 @@
+/** `millrace COMMAND`: what people type. Apache Kafka's own commands are beside it, for scripts. */
+import { Command as Commander, CommanderError, Option } from 'commander';
+import manifest from '#package.json' with { type: 'json' };
+import type { Command } from '../kit/command.ts';
+import { addBackup } from './commands/backup.ts';
+import { addBalance } from './commands/balance.ts';
+import { addCertificate } from './commands/certificate.ts';
+import { addCompletion } from './commands/completion.ts';
+import { addConfig } from './commands/config.ts';
+import { addConsume } from './commands/consume.ts';
+import { addDashboards } from './commands/dashboards.ts';
+import { addDebug } from './commands/debug.ts';
+import { addDeclare } from './commands/declare.ts';
+import { addDlq } from './commands/dlq.ts';
+import { addDoctor } from './commands/doctor.ts';
+import { addExamples } from './commands/examples.ts';
+import { addGateway } from './commands/gateway.ts';
+import { addGroup } from './commands/group.ts';
+import { addNodeLife } from './commands/node-life.ts';
+import { addNodes } from './commands/nodes.ts';
+import { addProduce } from './commands/produce.ts';
+import { addRemote } from './commands/remote.ts';
+import { addStatus } from './commands/status.ts';
+import { addTop } from './commands/top.ts';
+import { addTopic } from './commands/topic.ts';
+import { Context, wholeNumber } from './context.ts';
+
+export const run: Command = async (parameters, streams) => {
+  const context = new Context(streams);
+  const program = makeProgram(context);
+  try {
+    await program.parseAsync(parameters, { from: 'user' });
+    return context.status;
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error;
+    // Commander has printed the help text or the message by now.
+    return error.exitCode;
+  }
+};
+
+export function makeProgram(context: Context): Commander {
+  const program = new Commander('millrace')
+    .description('Apache Kafka in one process: starts nodes and works with their topics, records and groups.')
+    .version(manifest.version)
+    .addOption(
+      new Option('-s, --server <host:port>', 'a broker of the cluster')
+        .default('127.0.0.1:9092')
+        .env('MILLRACE_SERVER'),
+    )
+    .addOption(
+      new Option(
+        '--wait <seconds>',
+        'how long to wait for a broker that does not listen yet (default: 10 at a terminal, 60 in scripts)',
+      ).argParser(wholeNumber(0, 86_400)),
+    )
+    .option('--command-config <file>', 'properties of the client')
+    .addOption(new Option('--format <format>', 'how results are printed').choices(['table', 'json']).default('table'))
+    .showHelpAfterError('(--help shows what there is)')
+    .configureHelp({ showGlobalOptions: true });
+  for (const add of [
+    addNodes,
+    addNodeLife,
+    addBalance,
+    addStatus,
+    addTopic,
+    addProduce,
+    addConsume,
+    addGroup,
+    addDlq,
+    addConfig,
+    addDeclare,
+    addBackup,
+    addRemote,
+    addCertificate,
+    addTop,
+    addDashboards,
+    addDoctor,
+    addDebug,
+    addGateway,
+    addCompletion,
+  ]) {
+    add(program, context);
+  }
+  addExamples(program);
+  prepare(program, context);
+  return program;
+}
+
+/** Commands write to the streams that they were given, and end by an error, not by ending the process. */
+function prepare(command: Commander, context: Context): void {
+  const { stdout, stderr } = context.streams;
+  command.exitOverride().configureOutput({
+    writeOut: (text) => stdout.write(text),
+    writeErr: (text) => stderr.write(text),
+  });
+  for (const each of command.commands) prepare(each, context);
+}

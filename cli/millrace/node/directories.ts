@@ -1,0 +1,40 @@
+/** The log directories of a node on this machine. */
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
+import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '../../kit/storage/log-directories.ts';
+
+export interface OwnDirectory {
+  readonly path: string;
+  /** Null if it is not formatted. */
+  readonly meta: MetaProperties | null;
+}
+
+/** Throws CommandError. */
+export function readDirectories(config: BrokerConfig): Promise<OwnDirectory[]> {
+  const read = async (path: string) => ({
+    path,
+    meta: existsSync(path) ? await metaPropertiesOf(openDirectory(path)) : null,
+  });
+  return Promise.all(logDirectoryPaths(config).map(read));
+}
+
+/**
+ * As root, does the work as the owner of the directory, or of its nearest parent that exists. A service that runs as
+ * that user could not open files of root. The work must not import modules: that user may be unable to read them.
+ */
+export async function asOwnerOf(path: string, work: () => Promise<void>): Promise<void> {
+  if (process.geteuid?.() !== 0) return work();
+  if (!existsSync(path)) return asOwnerOf(dirname(path), work);
+  const { uid, gid } = statSync(path);
+  const ownGid = process.getegid!();
+  process.setegid!(gid);
+  process.seteuid!(uid);
+  try {
+    await work();
+  } finally {
+    process.seteuid!(0);
+    process.setegid!(ownGid);
+  }
+}

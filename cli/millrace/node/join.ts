@@ -1,0 +1,126 @@
+/** `millrace node add` and `replace`: a node with empty disks becomes part of the cluster. */
+import { resolve } from 'node:path';
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { readBrokerConfig } from '../../kit/properties-file.ts';
+import { runningNodes } from '../../kit/server/stop-nodes.ts';
+import { balanceOnce, type RunSettings } from '../balance/once.ts';
+import type { ClusterSurvey } from '../balance/survey.ts';
+import { formatNode } from '../cluster/prepare.ts';
+import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
+import type { NodeWork } from './node-work.ts';
+import { partitionsText, votersIn } from './safety.ts';
+import { isKnown, isUpIn, uncordon, untilBrokerIs, untilWhole } from './steps.ts';
+import { runShell, startHere } from './switches.ts';
+import { giveVote, mayChangeVoters } from './votes.ts';
+
+/** A node on this machine, and the cluster, before anything was done. */
+interface Newcomer {
+  readonly file: string;
+  readonly config: BrokerConfig;
+  readonly empty: readonly OwnDirectory[];
+  readonly survey: ClusterSurvey;
+  readonly isKnown: boolean;
+  /** A process with its id is part of the cluster. */
+  readonly runs: boolean;
+}
+
+async function meet(work: NodeWork, file: string): Promise<Newcomer> {
+  const config = readBrokerConfig(file);
+  const { nodeId: id } = config;
+  const [directories, survey, members] = [await readDirectories(config), await work.survey(), await work.members()];
+  for (const { path, meta } of directories) {
+    if (meta === null || (meta.clusterId === survey.clusterId && meta.nodeId === id)) continue;
+    const owner = `node ${meta.nodeId} of cluster ${meta.clusterId}`;
+    throw new CommandError(`${path} belongs to ${owner}, and this is node ${id} of cluster ${survey.clusterId}.`);
+  }
+  const voter = votersIn(members).find((each) => each.id === id);
+  if (config.isController && voter === undefined && !mayChangeVoters(members)) {
+    throw new CommandError(
+      `The voters are fixed by controller.quorum.voters, so node ${id} can only join as a broker.`,
+    );
+  }
+  const runs = config.isBroker ? isUpIn(survey, id) : voter !== undefined && voter.role !== 'silent';
+  const empty = directories.filter(({ meta }) => meta === null);
+  return { file, config, empty, survey, isKnown: isKnown(id, survey, members), runs };
+}
+
+/** Formats, starts and gives the vote, as far as that is not done yet. */
+async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Newcomer): Promise<void> {
+  const { nodeId: id } = config;
+  const { startWith } = work.flags;
+  if (empty.length > 0) {
+    work.say(`Formatting ${empty.map(({ path }) => path).join(', ')} for cluster ${survey.clusterId}.`);
+    const flags = config.voters.length > 0 ? [] : ['--no-initial-controllers'];
+    // Without `--start-with` the node runs as the user of this command.
+    await formatNode(file, survey.clusterId, flags, (format) =>
+      startWith === undefined ? format() : asOwnerOf(empty[0].path, format),
+    );
+  }
+  if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} runs already.`);
+  else if (startWith === undefined) await startHere(work, id, [file]);
+  else await runShell(work, startWith, id, hostOfOwn(config));
+  if (!config.isController) return;
+  const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
+  await giveVote(work, id, own!.meta!.directoryId, config.originals);
+  work.say(`Node ${id} votes.`);
+}
+
+function hostOfOwn({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
+  return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
+}
+
+/** @param fill null leaves the partitions where they are. */
+export async function addNode(work: NodeWork, fileOrId: string | number, fill: RunSettings | null): Promise<void> {
+  const { id, isBroker } =
+    typeof fileOrId === 'string' ? await addFromFile(work, fileOrId) : { id: fileOrId, isBroker: true };
+  if (isBroker) {
+    await untilBrokerIs(work, id, 'up');
+    work.say(`Broker ${id} serves.`);
+    await uncordon(work, id, `Opening broker ${id} for new replicas.`);
+    if (fill !== null) await balanceOnce(work.cluster, fill);
+  }
+  work.say(`Node ${id} is part of the cluster.`);
+}
+
+async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; isBroker: boolean }> {
+  const newcomer = await meet(work, file);
+  const { nodeId: id, isBroker } = newcomer.config;
+  if (newcomer.isKnown && newcomer.empty.length > 0) {
+    const advice =
+      'Give the new node another node.id, or use `millrace node replace` if it takes the place of that one.';
+    throw new CommandError(`The cluster has a node ${id} already. ${advice}`);
+  }
+  await bringUp(work, newcomer);
+  return { id, isBroker };
+}
+
+export async function replaceNode(work: NodeWork, file: string): Promise<void> {
+  const newcomer = await meet(work, file);
+  const { nodeId: id, isBroker } = newcomer.config;
+  if (!newcomer.isKnown) throw new CommandError(`The cluster has no node ${id}. \`millrace node add\` adds a new one.`);
+  if (newcomer.empty.length > 0) {
+    if (newcomer.runs) {
+      throw new CommandError(
+        `Node ${id} still runs, or died only seconds ago. Stop it before another takes its place.`,
+      );
+    }
+    const alone = [...newcomer.survey.partitions.values()].filter(
+      (each) => each.leader < 0 && each.replicas.includes(id),
+    );
+    if (alone.length > 0 && work.flags.force !== true) {
+      const advice = 'Start the other brokers that have them, if there are any. --force goes on without their records.';
+      throw new CommandError(`No broker that is up has all records of ${partitionsText(alone)}. ${advice}`);
+    }
+    if (alone.length > 0) work.say(`Giving up the records that only node ${id} had in ${partitionsText(alone)}.`);
+  }
+  await bringUp(work, newcomer);
+  if (isBroker) await untilWhole(work, id);
+  const offline = [...(await work.survey()).partitions.values()].filter(({ leader }) => leader < 0);
+  if (offline.length > 0) {
+    const advice =
+      '`kafka-leader-election.sh --election-type UNCLEAN` elects one, and gives up the records that it lacks';
+    work.say(`There is no leader for ${partitionsText(offline)}. ${advice}.`);
+  }
+  work.say(`Node ${id} is back.`);
+}

@@ -1,0 +1,92 @@
+/** `millrace node restart`: nodes stop and start one after the other, each when the cluster can do without it. */
+
+import { CommandError } from '../../kit/command-error.ts';
+import type { ClusterSurvey } from '../balance/survey.ts';
+import type { NodeWork } from './node-work.ts';
+import { isCaughtUp, quorumRisks, votersIn } from './safety.ts';
+import {
+  hostOf,
+  isKnown,
+  isUpIn,
+  readRisks,
+  refuseLasting,
+  untilBrokerIs,
+  untilSafeToStop,
+  untilWhole,
+} from './steps.ts';
+import { localDaemon, type NodeSwitch, runShell } from './switches.ts';
+
+/** @param named null for all that run. */
+export async function restartNodes(work: NodeWork, named: readonly number[] | null): Promise<void> {
+  const [survey, members] = [await work.survey(), await work.members()];
+  const running = [
+    ...survey.brokers.filter(({ isUp }) => isUp),
+    ...votersIn(members).filter(({ role }) => role !== 'silent'),
+  ];
+  const active = members.find(({ role }) => role === 'active')?.id;
+  // The active controller is the last, so that only one election is needed.
+  const all = running.map(({ id }) => id).sort((a, b) => Number(a === active) - Number(b === active) || a - b);
+  const switches = new Map<number, NodeSwitch>();
+  // What would stop the round half way is found before it begins.
+  for (const id of new Set(named ?? all)) {
+    if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
+    switches.set(id, await switchOf(work, id, survey));
+    refuseLasting(work, id, await readRisks(work, id));
+  }
+  for (const [id, nodeSwitch] of switches) await restart(work, id, nodeSwitch, isKnown(id, survey, []));
+}
+
+async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Promise<NodeSwitch> {
+  const { stopWith, startWith } = work.flags;
+  if (stopWith !== undefined && startWith !== undefined) {
+    const host = await hostOf(work, id, survey);
+    return { stop: () => runShell(work, stopWith, id, host), start: () => runShell(work, startWith, id, host) };
+  }
+  if (stopWith !== startWith) throw new CommandError('--stop-with and --start-with are needed together.');
+  const daemon = await localDaemon(work, id, survey.clusterId);
+  if (daemon !== null) return daemon;
+  if (isKnown(id, survey, []) && !isUpIn(survey, id)) {
+    const advice = 'Start it on its machine, for example with `kafka-server-start.sh -daemon FILE`';
+    throw new CommandError(`Node ${id} is down. ${advice}, or give --stop-with and --start-with.`);
+  }
+  const example =
+    "--stop-with 'ssh $NODE_HOST sudo systemctl stop millrace' --start-with 'ssh $NODE_HOST sudo systemctl start millrace'";
+  throw new CommandError(
+    `Node ${id} was not started on this machine with \`kafka-server-start.sh -daemon\`. Say how it stops and starts:\n  ${example}`,
+  );
+}
+
+async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBroker: boolean): Promise<void> {
+  await untilSafeToStop(work, id);
+  const members = await work.members();
+  const isVoter = votersIn(members).some((each) => each.id === id);
+  const { brokers } = await work.survey();
+  // With `--force` nobody may be left to tell that the node is down.
+  const isWatched = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
+  await work.uninterruptibly(`Node ${id} is started again before the command ends.`, async () => {
+    try {
+      await nodeSwitch.stop();
+      // Until then the cluster would take the old process for the new one, and its replicas for caught up.
+      if (isBroker && isWatched) await untilBrokerIs(work, id, 'down');
+      await nodeSwitch.start();
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      throw new CommandError(`${error.message}\nNode ${id} may be down now. No further node was stopped.`);
+    }
+  });
+  if (isBroker) await untilWhole(work, id);
+  if (isVoter) await untilHeard(work, id);
+  work.say(`Node ${id} is back.`);
+}
+
+/** A voter counts as present for some seconds after it stopped, so it has to fetch again first. */
+async function untilHeard(work: NodeWork, id: number): Promise<void> {
+  let firstSeenMs: number | undefined;
+  await work.waitFor(`controller ${id} is back`, async () => {
+    const voter = votersIn(await work.members()).find((each) => each.id === id);
+    if (voter === undefined) return 'it has no vote';
+    firstSeenMs ??= voter.lastFetchMs;
+    const isHeard = voter.role === 'active' || voter.lastFetchMs > firstSeenMs;
+    return isHeard && isCaughtUp(voter) ? null : 'it has not caught up with the metadata log';
+  });
+}

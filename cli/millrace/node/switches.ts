@@ -1,0 +1,72 @@
+/** Stops and starts the process of a node: by the operator's commands, or as `kafka-server-start.sh -daemon` does. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { resolve } from 'node:path';
+import { CommandError } from '../../kit/command-error.ts';
+import { workFolder } from '../../kit/installation.ts';
+import { readBrokerConfig } from '../../kit/properties-file.ts';
+import { listProcesses, type ProcessLine, signalNodes } from '../../kit/server/running-nodes.ts';
+import { startDaemon } from '../../kit/server/start-daemon.ts';
+import { runningNodes } from '../../kit/server/stop-nodes.ts';
+import { readDirectories } from './directories.ts';
+import type { NodeWork } from './node-work.ts';
+
+export interface NodeSwitch {
+  stop(): Promise<void>;
+  start(): Promise<void>;
+}
+
+/** The host comes from the cluster, so it is passed as a variable and never becomes part of the command. */
+export async function runShell(work: NodeWork, command: string, id: number, host: string): Promise<void> {
+  work.say(`Running for node ${id}: ${command}`);
+  const env = { ...process.env, NODE_ID: String(id), NODE_HOST: host };
+  const [code, signal] = await once(spawn(command, { shell: true, stdio: 'inherit', env }), 'exit');
+  if (code !== 0) throw new CommandError(`The command ended with ${signal ?? `status ${code}`}: ${command}`);
+}
+
+/** Throws CommandError. */
+export async function startHere(work: NodeWork, id: number, words: readonly string[]): Promise<void> {
+  work.say(`Starting node ${id} in the background.`);
+  await startDaemon(words);
+}
+
+/**
+ * The node, if `kafka-server-start.sh -daemon` started it on this machine. One that systemd or another supervisor runs
+ * has no pid file: started from here, it would be lost to its supervisor.
+ */
+export async function localDaemon(work: NodeWork, id: number, clusterId: string): Promise<NodeSwitch | null> {
+  const pidFile = resolve(process.env.LOG_DIR || resolve(workFolder(), 'logs'), `kafkaServer-${id}.pid`);
+  const pid = existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : null;
+  const node = runningNodes().find((each) => each.pid === pid);
+  const line = (): ProcessLine | undefined => listProcesses().find((each) => each.pid === pid);
+  const { words = [], directory = process.cwd() } = line() ?? {};
+  if (node?.file === undefined || !words.includes(node.file)) return null;
+  // A mistake in the file shows now, and not when the node is down.
+  const config = readBrokerConfig(node.file, [...node.properties]);
+  const directories = await inDirectory(directory, () => readDirectories(config));
+  if (config.nodeId !== id || !directories.some(({ meta }) => meta?.clusterId === clusterId)) return null;
+  return {
+    async stop() {
+      work.say(`Stopping node ${id} (process ${pid}).`);
+      const [failure] = signalNodes([node], constants.signals.SIGTERM, (to, signal) => process.kill(to, signal));
+      if (failure !== undefined) throw new CommandError(failure);
+      await work.waitFor(`node ${id} has stopped`, async () =>
+        line() === undefined ? null : 'its process still runs',
+      );
+    },
+    start: () => inDirectory(directory, () => startHere(work, id, words.slice(words.indexOf(node.file!)))),
+  };
+}
+
+/** Relative paths in a node's configuration start at its working directory. */
+async function inDirectory<T>(directory: string, work: () => Promise<T>): Promise<T> {
+  const own = process.cwd();
+  process.chdir(directory);
+  try {
+    return await work();
+  } finally {
+    process.chdir(own);
+  }
+}

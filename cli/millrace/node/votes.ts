@@ -1,0 +1,62 @@
+/** Gives controllers their votes and takes them away (KIP-853). */
+import { errorCode } from '#engine/protocol/errors.ts';
+import { KafkaError } from '../../../client/errors.ts';
+import { lostVoters, type QuorumMember } from '../../../client/quorum.ts';
+import { addController, removeController } from '../../kit/change-voters.ts';
+import type { NodeWork } from './node-work.ts';
+import { isCaughtUp, votersIn } from './safety.ts';
+
+/** A controller with `controller.quorum.auto.join.enable` does the same at the same time, and may be first. */
+const doneAlready: ReadonlySet<number> = new Set([errorCode.DUPLICATE_VOTER, errorCode.VOTER_NOT_FOUND]);
+
+function unlessDone(error: unknown): void {
+  if (!(error instanceof KafkaError && doneAlready.has(error.code))) throw error;
+}
+
+/** False if they are named in `controller.quorum.voters`. */
+export function mayChangeVoters(members: readonly QuorumMember[]): boolean {
+  return votersIn(members).every(({ directoryId }) => directoryId !== null);
+}
+
+async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Promise<void> {
+  work.say(`Taking the vote from directory ${directoryId} of node ${id}.`);
+  await work.cluster.confirmLease();
+  const removal = { id, directoryId: directoryId!, isDryRun: false, unregisters: false };
+  await Array.fromAsync(removeController(work.client, removal)).catch(unlessDone);
+}
+
+/** Until the controller with this configuration votes, in place of any former directory of its node. */
+export function giveVote(
+  work: NodeWork,
+  id: number,
+  directoryId: string | null,
+  properties: ReadonlyMap<string, string>,
+): Promise<void> {
+  return work.waitFor(`node ${id} votes`, async () => {
+    const members = await work.members();
+    const voter = votersIn(members).find((each) => each.id === id);
+    if (!mayChangeVoters(members)) return voter === undefined || isCaughtUp(voter) ? null : 'it is behind';
+    if (voter?.directoryId === directoryId) return isCaughtUp(voter) ? null : 'it is behind';
+    const self = members.find((each) => each.id === id && each.directoryId === directoryId);
+    if (self === undefined || !isCaughtUp(self)) return 'it has not copied the metadata log yet';
+    if (voter !== undefined) await removeVote(work, voter);
+    work.say(`Giving node ${id} a vote.`);
+    await work.cluster.confirmLease();
+    await addController(work.client, properties, false).catch(unlessDone);
+    return 'the change is not committed yet';
+  });
+}
+
+/** Until the node has no vote. It waits while the voters that stay have no majority that works. */
+export function takeVote(work: NodeWork, id: number): Promise<void> {
+  return work.waitFor(`node ${id} has no vote`, async () => {
+    const members = await work.members();
+    const voter = votersIn(members).find((each) => each.id === id);
+    if (voter === undefined) return null;
+    const lost = lostVoters(members).filter((each) => each.id !== id);
+    const staying = votersIn(members).length - 1;
+    if (staying - lost.length <= staying / 2) return `the quorum needs controller ${lost[0].id} back first`;
+    await removeVote(work, voter);
+    return 'the change is not committed yet';
+  });
+}

@@ -1,0 +1,160 @@
+// Compares the list of tiered segments with the bucket, while the cluster goes on copying and deleting.
+import { listAll, type ObjectInfo, type UnfinishedUpload } from '../../../engine/base/object-store.ts';
+import { hasSegmentMark } from '../../../engine/base/segment-mark.ts';
+import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
+import type { Catalogue } from '../../../engine/remote/catalogue.ts';
+import { type RemoteSegment, segmentState, tieredKey } from '../../../engine/remote/segment-metadata.ts';
+import type { Gap } from './gaps.ts';
+
+export interface TierView {
+  readonly clusterId: string;
+  /** By id; `leaderEpochs` by partition. */
+  readonly topics: ReadonlyMap<string, { readonly name: string; readonly leaderEpochs: readonly number[] }>;
+  readonly catalogue: Catalogue;
+}
+
+export interface CheckRules {
+  /** What was written later may belong to work that still goes on. */
+  readonly quietSinceMs: number;
+  /** The operator says that no other cluster has objects of these topics here. */
+  readonly claimedTopicIds: ReadonlySet<string>;
+}
+
+/**
+ * - `orphan`: this cluster wrote it, and no longer knows it. Only these may be removed.
+ * - `needed`: this cluster wrote it for a partition whose records are not all listed.
+ * - `recent`: it would be an orphan if it were older.
+ * - `foreign`: nothing proves that this cluster wrote it.
+ */
+export type Standing = 'orphan' | 'needed' | 'recent' | 'foreign';
+
+/** An object or an unfinished upload of a segment that the cluster does not list. */
+export interface Stray {
+  readonly standing: Standing;
+  readonly segment: SegmentName;
+  readonly key: string;
+  readonly sizeBytes: number;
+  readonly upload: UnfinishedUpload | null;
+}
+
+export interface Loss {
+  readonly segment: RemoteSegment;
+  readonly keys: readonly string[];
+}
+
+export interface Comparison {
+  /** Finished segments that were checked, and the size of their logs. */
+  readonly segmentCount: number;
+  readonly sizeBytes: number;
+  /** Segments that brokers are copying or deleting. */
+  readonly busyCount: number;
+  readonly losses: readonly Loss[];
+  readonly strays: readonly Stray[];
+  readonly gaps: readonly Gap[];
+  /** The cluster after the bucket was listed. */
+  readonly view: TierView;
+}
+
+function* segmentsOf({ catalogue }: TierView): Generator<RemoteSegment> {
+  for (const partition of catalogue.partitions()) yield* partition.segments;
+}
+
+function stateIn({ catalogue }: TierView, segment: RemoteSegment): number | undefined {
+  return catalogue.of(segment)?.get(segment.segmentId)?.state;
+}
+
+/**
+ * The cluster is viewed before and after the bucket is listed. A broker lists a segment before it writes a byte, and
+ * marks it before it deletes one. So an object that neither view knows has no writer that could still finish it, and a
+ * segment that is finished in both views had all of its objects in between.
+ */
+export async function compare(
+  store: SegmentStore,
+  view: () => Promise<TierView>,
+  rules: CheckRules,
+): Promise<Comparison> {
+  const before = await view();
+  const listed = new Map<string, ObjectInfo>();
+  for await (const object of listAll(store.objects, store.prefix)) {
+    if (store.segmentOf(object.key) !== null) listed.set(object.key, object);
+  }
+  const finished = [...segmentsOf(before)].filter(({ state }) => state === segmentState.copyFinished);
+  const lacking: Loss[] = [];
+  for (const segment of finished) {
+    const keys: string[] = [];
+    for (const key of store.keysOf(segment)) {
+      // Borrowed objects, and those of an earlier prefix, lie elsewhere.
+      if (!listed.has(key) && (await store.objects.head(key)) === null) keys.push(key);
+    }
+    if (keys.length > 0) lacking.push({ segment, keys });
+  }
+  const uploads = await Array.fromAsync(store.objects.unfinishedUploads(store.prefix));
+  const after = await view();
+  return {
+    segmentCount: finished.length,
+    sizeBytes: finished.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    busyCount: [...segmentsOf(after)].filter(({ state }) => state !== segmentState.copyFinished).length,
+    losses: lacking.filter(({ segment }) => stateIn(after, segment) === segmentState.copyFinished),
+    strays: straysOf(store, listed.values(), uploads, [before, after], rules),
+    gaps: [],
+    view: after,
+  };
+}
+
+function straysOf(
+  store: SegmentStore,
+  objects: Iterable<ObjectInfo>,
+  uploads: readonly UnfinishedUpload[],
+  views: readonly [TierView, TierView],
+  rules: CheckRules,
+): Stray[] {
+  /** Ids in the names of objects that are in use, and of those among them that may still be written. */
+  const used = new Set<string>();
+  const written = new Set<string>();
+  for (const segment of views.flatMap((view) => [...segmentsOf(view)])) {
+    used.add(segment.segmentId);
+    if (segment.state === segmentState.copyStarted) written.add(segment.segmentId);
+    const lender = store.isBorrowed(segment) ? store.segmentOf(store.keysOf(segment)[0]) : null;
+    if (lender !== null) used.add(lender.segmentId);
+  }
+  const standingOf = (segment: SegmentName, activeMs: number): Standing => {
+    if (!rules.claimedTopicIds.has(segment.topicId) && !isWrittenBy(views[1], segment)) return 'foreign';
+    return activeMs > rules.quietSinceMs ? 'recent' : 'orphan';
+  };
+  const strays: Stray[] = [];
+  for (const { key, sizeBytes, modifiedMs } of objects) {
+    const segment = store.segmentOf(key)!;
+    if (used.has(segment.segmentId)) continue;
+    strays.push({ standing: standingOf(segment, modifiedMs), segment, key, sizeBytes, upload: null });
+  }
+  for (const upload of uploads) {
+    const segment = store.segmentOf(upload.key);
+    if (segment === null || written.has(segment.segmentId)) continue;
+    strays.push({ standing: standingOf(segment, upload.activeMs), segment, key: upload.key, sizeBytes: 0, upload });
+  }
+  return strays;
+}
+
+/** The mark alone is no proof for a deleted topic: clusters that are made from one template share their id. */
+export function isWrittenBy({ clusterId, topics }: TierView, segment: SegmentName): boolean {
+  const topic = topics.get(segment.topicId);
+  const leaderEpoch = topic?.name === segment.topic ? topic.leaderEpochs[segment.partition] : undefined;
+  return leaderEpoch !== undefined && hasSegmentMark(segment.segmentId, clusterId, leaderEpoch);
+}
+
+/** An object that the list lacks is no orphan while the list lacks records of its partition. */
+export function keepNeeded(comparison: Comparison, gaps: readonly Gap[]): Comparison {
+  const incomplete = new Set(gaps.map(tieredKey));
+  const strays = comparison.strays.map((stray): Stray => {
+    const isNeeded = stray.standing !== 'foreign' && incomplete.has(tieredKey(stray.segment));
+    return isNeeded ? { ...stray, standing: 'needed' } : stray;
+  });
+  return { ...comparison, strays, gaps };
+}
+
+/** Removes the orphans. */
+export async function repair({ objects }: SegmentStore, { strays }: Comparison): Promise<void> {
+  for (const { standing, key, upload } of strays) {
+    if (standing === 'orphan') await (upload === null ? objects.delete(key) : objects.abortUpload(upload));
+  }
+}

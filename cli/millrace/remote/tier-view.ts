@@ -1,0 +1,56 @@
+// What the cluster says about its tier, and the store that a broker's configuration names.
+import type { Client } from '../../../client/client.ts';
+import { readCatalogue, remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
+import { StoreError } from '../../../engine/base/object-store.ts';
+import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
+import { StoreSettingsError } from '../../../engine/buckets/store-settings.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { type TieredPartition, tieredKey } from '../../../engine/remote/segment-metadata.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { readPropertiesFile } from '../../kit/properties-file.ts';
+import { keyAndValue } from '../context.ts';
+import type { TierView } from './compare.ts';
+
+export interface StoreOptions {
+  readonly claim?: readonly string[];
+  readonly override?: readonly string[];
+}
+
+export async function withStore(file: string, options: StoreOptions, use: (store: SegmentStore) => Promise<void>) {
+  const properties = new Map([...readPropertiesFile(file), ...(options.override ?? []).map(keyAndValue)]);
+  let store: SegmentStore | undefined;
+  try {
+    store = openSegmentStore(properties, process.env, 'existing');
+    await use(store);
+  } catch (error) {
+    if (error instanceof StoreError || error instanceof StoreSettingsError) throw new CommandError(error.message);
+    throw error;
+  } finally {
+    store?.objects.close();
+  }
+}
+
+export async function viewOf(client: Client): Promise<TierView> {
+  // Without the list, every object would look like an orphan.
+  if ((await remoteMetadataPartitions(client)) === 0) {
+    throw new CommandError('The topic __remote_log_metadata is not there: no topic is tiered, or access is denied.');
+  }
+  const catalogue = await readCatalogue(client);
+  const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
+  const topics = (await client.admin.allTopics()).map(({ id, name, partitions }) => {
+    return [id, { name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) }] as const;
+  });
+  return { clusterId: clusterId ?? '', topics: new Map(topics), catalogue };
+}
+
+/** Each partition among `named` that the cluster still has, once. */
+export function livePartitions({ topics }: TierView, named: Iterable<TieredPartition>): TieredPartition[] {
+  const live = new Map<string, TieredPartition>();
+  for (const { topic, topicId, partition } of named) {
+    const known = topics.get(topicId);
+    if (known?.name !== topic || partition >= known.leaderEpochs.length) continue;
+    live.set(tieredKey({ topicId, partition }), { topic, topicId, partition });
+  }
+  return [...live.values()];
+}

@@ -1,0 +1,81 @@
+/** Users, quotas and permissions. What the cluster has by now is never changed. */
+import { allRules, createRules } from '../../../client/access-rules.ts';
+import type { Client } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
+import { describeCredentials } from '../../../client/scram-credentials.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { restoredKeysField } from '../../../engine/protocol/restore-fields.ts';
+import type { RuleContent } from '../../../engine/security/rule-filter.ts';
+import type { AccessPart, UserCredential } from '../backup/manifest.ts';
+
+export interface PlannedAccess {
+  readonly acls: readonly RuleContent[];
+  readonly users: readonly UserCredential[];
+  readonly quotas: readonly EntityLimits[];
+}
+
+export const noAccess: PlannedAccess = { acls: [], users: [], quotas: [] };
+
+/** Below the controller's limit on the records of one request. */
+const changesPerRequest = 1000;
+
+export function* inPieces<T>(items: readonly T[], size = changesPerRequest): Generator<readonly T[]> {
+  for (let from = 0; from < items.length; from += size) yield items.slice(from, from + size);
+}
+
+const ruleKey = (rule: RuleContent): string => {
+  const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = rule;
+  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType]);
+};
+const entityKey = ({ entity }: EntityLimits): string => JSON.stringify(Object.entries(entity).sort());
+
+/** What the cluster lacks. */
+export async function planAccess(client: Client, part: AccessPart, notes: string[]): Promise<PlannedAccess> {
+  const [rules, credentials, limits] = await Promise.all([
+    allRules(client),
+    describeCredentials(client),
+    allQuotas(client),
+  ]);
+  const backedRules = part.acls ?? [];
+  if (rules === null && backedRules.length > 0) {
+    notes.push(`The cluster has no authorizer, so the backup's permissions (${backedRules.length}) are left out`);
+  }
+  const knownRules = new Set(rules?.map(ruleKey));
+  const knownUsers = new Set(credentials.map(({ name }) => name));
+  const known = new Set(
+    credentials.flatMap(({ name, credentials }) => credentials.map((each) => `${each.mechanism?.number} ${name}`)),
+  );
+  const kept = new Set(part.users.map(({ name }) => name)).intersection(knownUsers);
+  if (kept.size > 0) notes.push(`Users that exist keep their present passwords: ${[...kept].slice(0, 20).join(', ')}`);
+  const knownEntities = new Set(limits.map(entityKey));
+  return {
+    acls: rules === null ? [] : backedRules.filter((rule) => !knownRules.has(ruleKey(rule))),
+    users: part.users.filter(({ name, mechanism }) => !known.has(`${mechanism} ${name}`)),
+    quotas: part.quotas.filter((quota) => !knownEntities.has(entityKey(quota))),
+  };
+}
+
+/** Permissions come last: they may take away those that the command itself has had. Throws KafkaError. */
+export async function restoreAccess(client: Client, { acls, users, quotas }: PlannedAccess): Promise<void> {
+  // A request may change only one credential of a user.
+  for (const ofMechanism of Map.groupBy(users, ({ mechanism }) => mechanism).values()) {
+    for (const some of inPieces(ofMechanism)) await setCredentials(client, some);
+  }
+  for (const some of inPieces(quotas)) await changeQuotas(client, some);
+  for (const some of inPieces(acls, 10 * changesPerRequest)) await createRules(client, some);
+}
+
+async function setCredentials(client: Client, users: readonly UserCredential[]): Promise<void> {
+  const bytes = (text: string) => Buffer.from(text, 'base64');
+  const upsertions = users.map(({ name, mechanism, iterations, salt, storedKey, serverKey }) => ({
+    name,
+    mechanism,
+    // A controller that does not know the field refuses this number, and does not store an empty password.
+    iterations: 0,
+    salt: bytes(salt),
+    unknownTaggedFields: restoredKeysField({ iterations, storedKey: bytes(storedKey), serverKey: bytes(serverKey) }),
+  }));
+  const { results } = await client.call(apiKey.AlterUserScramCredentials, { upsertions }, { controller: true });
+  for (const each of results) refuseError(each.errorCode, `user ${each.user}`, each.errorMessage);
+}

@@ -1,0 +1,141 @@
+/** Which backup each topic is taken from. */
+
+import { CommandError } from '../../kit/command-error.ts';
+import type { Manifest, TopicEntry } from '../backup/manifest.ts';
+import { topicPattern } from '../backup/topic-patterns.ts';
+import type { RestoreDifference } from './differences.ts';
+import { timeText } from './time.ts';
+
+export interface BackedTopic {
+  readonly manifest: Manifest;
+  readonly entry: TopicEntry;
+}
+
+export interface ChosenTopic extends BackedTopic {
+  /** With `--at`: the same topic in the last backup before that time, if `manifest` is from after it. */
+  readonly before: BackedTopic | null;
+}
+
+export interface Choice {
+  readonly topics: readonly ChosenTopic[];
+  /** The backup of the whole cluster that has the users, permissions and quotas; null if only topics are restored. */
+  readonly whole: Manifest | null;
+  readonly differences: readonly RestoreDifference[];
+}
+
+export interface Backups {
+  /** Oldest first. */
+  readonly ids: readonly string[];
+  manifest(id: string): Promise<Manifest>;
+  /** Whether the topic had a record by then. */
+  hadRecords(topic: BackedTopic, timeMs: number): Promise<boolean>;
+  /** Whether records from its beginning were deleted or compacted, so that its age is not known. */
+  lacksBeginning(topic: BackedTopic): Promise<boolean>;
+}
+
+/** `wanted` null: all topics. `atMs` null: the newest state. Throws CommandError. */
+export async function choose(backups: Backups, wanted: readonly string[] | null, atMs: number | null): Promise<Choice> {
+  const split = atMs === null ? backups.ids.length : await countUntil(backups, atMs);
+  const [earlierIds, laterIds] = [backups.ids.slice(0, split).reverse(), backups.ids.slice(split)];
+  const names = wanted && (await expand(backups, wanted, earlierIds, laterIds));
+  const earlier = await collect(backups, earlierIds, names, names !== null);
+  const later = await collect(backups, laterIds, names, false);
+  const topics: ChosenTopic[] = [];
+  const differences: RestoreDifference[] = [];
+  for (const name of names ?? [...new Set([...earlier.topics.keys(), ...later.topics.keys()])].sort()) {
+    const [before, after] = [earlier.topics.get(name), later.topics.get(name)];
+    if (before !== undefined) {
+      if (after === undefined || before.manifest.takenAtMs === atMs) topics.push({ ...before, before: null });
+      else if (isSameTopic(before, after)) topics.push({ ...after, before });
+      else topics.push({ ...(await eitherTopic(backups, before, after, atMs!, differences)), before: null });
+    } else if (after === undefined) throw noSuchTopic(name, atMs);
+    // Without an earlier backup, an empty topic may well have existed.
+    else if (names !== null || earlier.whole === null) topics.push({ ...after, before: null });
+    else if (earlier.whole.takenAtMs === atMs) continue;
+    else if ((await backups.hadRecords(after, atMs!)) || (await backups.lacksBeginning(after))) {
+      topics.push({ ...after, before: null });
+    } else {
+      const text = `it is left out, because it is newer than backup ${earlier.whole.id} and had no records at that time`;
+      differences.push({ kind: 'left-out', topic: name, needsFlag: false, text });
+    }
+  }
+  return { topics, whole: names === null ? (earlier.whole ?? later.whole) : null, differences };
+}
+
+function noSuchTopic(name: string, atMs: number | null): CommandError {
+  const when = atMs === null ? '' : ` at ${timeText(atMs)}`;
+  return new CommandError(`No backup has the topic ${name}${when}; \`millrace backup list\` shows what there is`);
+}
+
+/** A topic that was restored into a new cluster keeps its id, but not the records that the lost one wrote last. */
+function isSameTopic(one: BackedTopic, other: BackedTopic): boolean {
+  return one.entry.id === other.entry.id && one.manifest.clusterId === other.manifest.clusterId;
+}
+
+/** The topic was made again between two backups. Only the timestamps of the new one tell when, and they may be old. */
+async function eitherTopic(
+  backups: Backups,
+  old: BackedTopic,
+  next: BackedTopic,
+  atMs: number,
+  found: RestoreDifference[],
+) {
+  const hasOldStamps = await backups.hadRecords(next, old.manifest.takenAtMs);
+  const isNew = !hasOldStamps && (await backups.hadRecords(next, atMs));
+  const change = `it was created again between backups ${old.manifest.id} and ${next.manifest.id}`;
+  const text = isNew
+    ? `${change}. The new topic is restored, because its first timestamp is from before that time; \`--backup ${old.manifest.id}\` restores the old one`
+    : `${change}. The old topic is restored; \`--backup ${next.manifest.id}\` restores the new one`;
+  found.push({ kind: 'other-topic', topic: old.entry.name, needsFlag: isNew, text });
+  return isNew ? next : old;
+}
+
+/** A name with `*` stands for the topics that the cluster had then, or else for those of the last backup with a match. */
+async function expand(backups: Backups, wanted: readonly string[], earlierIds: string[], laterIds: string[]) {
+  const names: string[] = [];
+  for (const each of wanted) {
+    if (!each.includes('*')) {
+      names.push(each);
+      continue;
+    }
+    const pattern = topicPattern(each);
+    const matching = (all: Iterable<string>): string[] => [...all].filter((name) => pattern.test(name));
+    const found = matching((await collect(backups, earlierIds, null, false)).topics.keys());
+    for (const id of [...earlierIds, ...laterIds]) {
+      if (found.length > 0) break;
+      found.push(...matching((await backups.manifest(id)).topics.map(({ name }) => name)));
+    }
+    if (found.length === 0) throw noSuchTopic(each, null);
+    names.push(...found.sort());
+  }
+  return [...new Set(names)];
+}
+
+/** How many backups were taken until then. */
+async function countUntil({ ids, manifest }: Backups, timeMs: number): Promise<number> {
+  let [low, high] = [0, ids.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((await manifest(ids[middle]!)).takenAtMs <= timeMs) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/**
+ * The first backup of each topic in the order of `ids`. A backup of the whole cluster shows that other topics did not
+ * exist, so the search ends there, unless it is `forDeleted` topics too.
+ */
+async function collect(backups: Backups, ids: readonly string[], names: readonly string[] | null, forDeleted: boolean) {
+  const topics = new Map<string, BackedTopic>();
+  const wanted = names && new Set(names);
+  for (const id of ids) {
+    const manifest = await backups.manifest(id);
+    for (const entry of manifest.topics) {
+      if (wanted?.has(entry.name) !== false && !topics.has(entry.name)) topics.set(entry.name, { manifest, entry });
+    }
+    if (manifest.selection === null && !forDeleted) return { topics, whole: manifest };
+    if (topics.size === wanted?.size) break;
+  }
+  return { topics, whole: null };
+}

@@ -1,0 +1,91 @@
+/** A place may have backups of several clusters: after a total loss, the job goes on to back up the new, empty one. */
+
+import { restoreEpochStep } from '../../../engine/base/restore.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { DamagedBackup } from '../backup/documents.ts';
+import { sharesTopics, summariesOf } from '../backup/generations.ts';
+import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import type { Manifest } from '../backup/manifest.ts';
+import { bytesText } from '../backup/open-place.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import { topicPattern } from '../backup/topic-patterns.ts';
+import type { Choice } from './choose.ts';
+import type { RestoreDifference } from './differences.ts';
+import { timeText } from './time.ts';
+
+/** Null if the manifest is damaged; that is reported if the restore needs it. */
+async function unlessDamaged(place: BackupPlace, id: string): Promise<Manifest | null> {
+  try {
+    return await place.manifest(id);
+  } catch (error) {
+    if (error instanceof DamagedBackup) return null;
+    throw error;
+  }
+}
+
+async function clusterOf(place: BackupPlace, id: string): Promise<string | null> {
+  return (await unlessDamaged(place, id))?.clusterId ?? null;
+}
+
+/** Oldest first. `clusterId` null: those of all clusters. Throws CommandError if the cluster has none. */
+export async function backupIdsOf(place: BackupPlace, clusterId: string | null): Promise<string[]> {
+  const ids = await place.backupIds();
+  if (clusterId === null) return ids;
+  const clusters = new Map<string, string | null>();
+  await inParallel(ids, requestsAtOnce, async (id) => void clusters.set(id, await clusterOf(place, id)));
+  if (![...clusters.values()].includes(clusterId)) {
+    throw new CommandError(`No backup is of cluster ${clusterId}; \`millrace backup list\` shows what there is`);
+  }
+  return ids.filter((id) => (clusters.get(id) ?? clusterId) === clusterId);
+}
+
+/** A sentence if the oldest backup and the newest few are not all of one cluster. The others are not read. */
+export async function mixedClusters(place: BackupPlace, ids: readonly string[]): Promise<string | null> {
+  const found = await Promise.all([...new Set([ids[0]!, ...ids.slice(-4)])].map((id) => clusterOf(place, id)));
+  const clusters = new Set(found.filter((each) => each !== null));
+  if (clusters.size < 2) return null;
+  const choice = 'The newest backups are used, whatever their cluster, unless --cluster names one';
+  return `Warning: ${place.objects.address} has backups of the clusters ${[...clusters].join(', ')}. ${choice}.`;
+}
+
+/**
+ * Finds the last backup of a lost cluster if the chosen one is of its successor, and has less than half as much. A
+ * topic that has been restored from there does not count. `wanted`: the names of `--topics`.
+ */
+export async function displacedBackup(
+  place: BackupPlace,
+  ids: readonly string[],
+  { topics, whole }: Choice,
+  wanted: readonly string[] | null,
+): Promise<RestoreDifference[]> {
+  const used = whole ?? topics.map(({ manifest }) => manifest).sort((a, b) => b.takenAtMs - a.takenAtMs)[0];
+  if (used === undefined) return [];
+  const isSameCluster = (other: Manifest | null) => other?.clusterId === used.clusterId && sharesTopics(other, used);
+  if (isSameCluster(await unlessDamaged(place, ids[0]!))) return [];
+  const all = await summariesOf(
+    ids.filter((id) => id <= used.id),
+    (id) => unlessDamaged(place, id),
+  );
+  const own = all.at(-1)!;
+  const lastIds = new Map(all.map(({ generation, id }) => [generation, id]));
+  lastIds.delete(own.generation);
+  const sizeBytes = topics.reduce((sum, { entry }) => sum + entry.sizeBytes, 0);
+  const patterns = wanted?.map(topicPattern);
+  const chosen = new Map(topics.map(({ entry }) => [entry.name, entry]));
+  for (const id of [...lastIds.values()].sort().reverse()) {
+    const old = await place.manifest(id);
+    if (isSameCluster(old)) continue;
+    let oldBytes = 0;
+    for (const each of old.topics.filter(({ name }) => patterns?.some((pattern) => pattern.test(name)) ?? true)) {
+      const now = chosen.get(each.name);
+      const isRestored = now !== undefined && (await place.partitions(now))[0]!.leaderEpoch >= restoreEpochStep;
+      if (!isRestored) oldBytes += each.sizeBytes;
+    }
+    if (oldBytes <= 2 * sizeBytes) continue;
+    const text =
+      `Backup ${used.id} is of a cluster that was built anew, and has ${bytesText(sizeBytes)} of these topics. The last ` +
+      `backup of the cluster before it has ${bytesText(oldBytes)} from ${timeText(old.takenAtMs)}; \`--backup ${id}\` restores that`;
+    return [{ kind: 'other-cluster', topic: null, needsFlag: true, text }];
+  }
+  return [];
+}

@@ -1,0 +1,125 @@
+/** `millrace backup restore` */
+
+import type { Command } from 'commander';
+import type { Client } from '../../../client/client.ts';
+import { isReadOnlyError } from '../../../engine/base/object-store.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { DamagedBackup } from '../backup/documents.ts';
+import { Lock } from '../backup/locks.ts';
+import { withPlace } from '../backup/open-place.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import type { CommonOptions, Context } from '../context.ts';
+import { Progress } from '../progress.ts';
+import { carryOut } from './carry-out.ts';
+import { mixedClusters } from './clusters.ts';
+import { makePlan, type RestoreOptions, type RestorePlan } from './plan.ts';
+import { RestoreReport } from './report.ts';
+import { readTime } from './time.ts';
+
+interface Flags extends CommonOptions {
+  readonly from: string;
+  readonly config?: string;
+  readonly cluster?: string;
+  readonly backup?: string;
+  readonly at?: string;
+  readonly replicationFactor?: number;
+  readonly acceptDifferences?: true;
+  readonly verify?: true;
+  readonly topics?: readonly string[];
+  readonly as?: string;
+  readonly dryRun?: true;
+  readonly copy?: true;
+  readonly skipExisting?: true;
+  readonly skipActiveGroups?: true;
+  readonly keepRetention?: true;
+}
+
+/** Partitions that are filled at a time. Each holds some 20 MB. */
+const copyLanes = 4;
+/** If they only wait for their logs to begin. */
+const atOnceLanes = 16;
+
+export async function restore(command: Command, context: Context): Promise<void> {
+  const flags = command.optsWithGlobals<Flags>();
+  if (flags.as !== undefined && (flags.topics?.length !== 1 || flags.topics[0]!.includes('*')))
+    throw new CommandError('--as needs --topics with one topic');
+  const report = new RestoreReport(context, flags.format);
+  const at = flags.at === undefined ? null : readTime(flags.at);
+  if (at !== null) report.say(at.explanation);
+  const options: RestoreOptions = {
+    topics: flags.topics ?? null,
+    as: flags.as ?? null,
+    clusterId: flags.cluster ?? null,
+    backupId: flags.backup ?? null,
+    replicationFactor: flags.replicationFactor,
+    verify: flags.verify === true,
+    atMs: at?.timeMs ?? null,
+    copy: flags.copy === true,
+    skipExisting: flags.skipExisting === true,
+    skipActiveGroups: flags.skipActiveGroups === true,
+    keepRetention: flags.keepRetention === true,
+  };
+  await withPlace(flags.from, flags.config, context, async (place) => {
+    // A lock would create a directory whose name was mistyped.
+    const ids = await place.backupIds();
+    if (ids.length === 0) throw new CommandError(`${place.objects.address} has no backup`);
+    const warning = options.clusterId === null && options.backupId === null ? await mixedClusters(place, ids) : null;
+    if (warning !== null) report.say(warning);
+    await using _lock = flags.dryRun === true ? null : await lockOf(place, report);
+    await context.withClient(command, async (client) => {
+      const plan = await makePlan(client, place, options);
+      report.plan(plan);
+      if (plan.obstacle !== null) throw new CommandError(plan.obstacle);
+      if (flags.dryRun === true) return report.end(plan, null);
+      if (flags.acceptDifferences !== true && plan.differences.some(({ needsFlag }) => needsFlag)) {
+        throw new CommandError('Nothing was restored. To go on with the differences above, add --accept-differences');
+      }
+      const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+      const mostLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
+      const withLanes = (lanes: readonly Client[]): Promise<void> =>
+        lanes.length >= Math.min(mostLanes, partitionCount)
+          ? run(lanes, place, plan, report, context)
+          : context.withClient(command, (lane) => withLanes([...lanes, lane]));
+      return withLanes([client]);
+    });
+  });
+}
+
+/** Null if the place can only be read, as a snapshot or with the keys of a reader. */
+async function lockOf({ objects }: BackupPlace, report: RestoreReport): Promise<Lock | null> {
+  try {
+    return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });
+  } catch (error) {
+    if (!isReadOnlyError(error)) throw error;
+    report.say(`No lock can be written, so do not prune during the restore: ${error.message}`);
+    return null;
+  }
+}
+
+async function run(
+  lanes: readonly Client[],
+  place: BackupPlace,
+  plan: RestorePlan,
+  report: RestoreReport,
+  context: Context,
+) {
+  const shown = new Progress(context.streams.stderr, 'bytes copied');
+  let hasClosedTopics = false;
+  try {
+    const outcome = await carryOut(lanes, place, plan, {
+      copied: (bytes) => shown.add(bytes),
+      closed: (areClosed) => (hasClosedTopics = areClosed),
+    });
+    shown.end();
+    report.end(plan, { ...outcome, copiedBytes: shown.count });
+  } catch (error) {
+    shown.end();
+    if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to go on.');
+    if (hasClosedTopics && error instanceof DamagedBackup) {
+      report.say(
+        'If the damage stays, delete these topics, and add --verify --accept-differences to restore the intact segments.',
+      );
+    }
+    throw error;
+  }
+}

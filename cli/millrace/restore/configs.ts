@@ -1,0 +1,97 @@
+/** The configuration of a restored topic: the backup's, fitted to the cluster. Pure. */
+import { restoreKey } from '../../../engine/base/restore.ts';
+import { isTrue } from '../../../engine/metadata/config/types.ts';
+import type { TopicEntry } from '../backup/manifest.ts';
+import { timeText } from './time.ts';
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+export interface Fitted {
+  readonly replicationFactor: number;
+  readonly configs: Map<string, string>;
+  /** What differs from the backup, and why. */
+  readonly notes: string[];
+}
+
+const isOfTier = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
+
+/** `wantedFactor`: what `--replication-factor` says. */
+export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean, wantedFactor?: number): Fitted {
+  const configs = new Map(Object.entries(entry.configs));
+  const notes: string[] = [];
+  const replicationFactor = wantedFactor ?? Math.min(entry.replicationFactor, brokerCount);
+  if (replicationFactor < entry.replicationFactor) {
+    const reason = wantedFactor === undefined ? ': there are no more brokers' : '';
+    notes.push(`the replication factor is ${replicationFactor}, not ${entry.replicationFactor}${reason}`);
+    if (Number(configs.get('min.insync.replicas')) > replicationFactor) {
+      configs.set('min.insync.replicas', String(replicationFactor));
+      notes.push(`min.insync.replicas is lowered to ${replicationFactor}`);
+    }
+  }
+  if (!hasTier && isTrue(configs.get('remote.storage.enable'))) {
+    notes.push('the cluster has no tiered storage, so all records go to its disks');
+  }
+  for (const key of configs.keys()) {
+    // Throttles name the brokers of a move that is over.
+    if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
+  }
+  // Without copying, local limits must equal the topic's, and those change during a restore. By default they do.
+  if (isTrue(configs.get('remote.log.copy.disable'))) {
+    for (const key of ['local.retention.ms', 'local.retention.bytes']) configs.delete(key);
+  }
+  return { replicationFactor, configs, notes };
+}
+
+/** The subjects that a topic of this name needs before it takes records. */
+export function checkedSubjects(name: string, configs: ReadonlyMap<string, string>): string[] {
+  const parts = ['key', 'value'].filter((part) => isTrue(configs.get(`confluent.${part}.schema.validation`)));
+  return parts.map((part) => `${name}-${part}`);
+}
+
+/** What is set while the records arrive: nothing is deleted or compacted. */
+export function whileRestoring(configs: ReadonlyMap<string, string>, source: string): Map<string, string> {
+  return new Map([...configs, ...restoringConfigs(source)]);
+}
+
+export function restoringConfigs(source: string): Map<string, string> {
+  return new Map([
+    ['cleanup.policy', 'delete'],
+    ['retention.ms', '-1'],
+    ['retention.bytes', '-1'],
+    [restoreKey, source],
+  ]);
+}
+
+export interface Contents {
+  /** The newest record of the oldest segment; infinite without records. */
+  readonly oldestMs: number;
+  /** Of the largest partition. */
+  readonly sizeBytes: number;
+}
+
+export interface Threat {
+  readonly key: string;
+  /** With this value the records stay. */
+  readonly value: string;
+  readonly text: string;
+}
+
+/** The limits of retention that would delete restored records at once. `effective`: the topic's values with defaults. */
+export function threats(effective: ReadonlyMap<string, string>, contents: Contents, nowMs: number): Threat[] {
+  if (effective.get('cleanup.policy')?.includes('delete') === false) return [];
+  const found: Threat[] = [];
+  const retentionMs = Number(effective.get('retention.ms'));
+  const ageMs = nowMs - contents.oldestMs;
+  if (retentionMs >= 0 && ageMs > retentionMs) {
+    const value = String(Math.ceil((ageMs + Math.max(retentionMs, dayMs)) / hourMs) * hourMs);
+    const text = `records from ${timeText(contents.oldestMs)} are older than retention.ms=${retentionMs}`;
+    found.push({ key: 'retention.ms', value, text });
+  }
+  const retentionBytes = Number(effective.get('retention.bytes'));
+  if (retentionBytes >= 0 && contents.sizeBytes > retentionBytes + Number(effective.get('segment.bytes'))) {
+    const text = `a partition has ${contents.sizeBytes} bytes, more than retention.bytes=${retentionBytes}`;
+    found.push({ key: 'retention.bytes', value: String(contents.sizeBytes + retentionBytes), text });
+  }
+  return found;
+}

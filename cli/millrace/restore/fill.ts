@@ -1,0 +1,112 @@
+/** Brings one partition from wherever its log ends to the end that the plan has for it. */
+import { partitionName } from '../../../client/ask-leaders.ts';
+import type { Client } from '../../../client/client.ts';
+import { batchBaseOffset } from '../../../engine/protocol/records/batch-view.ts';
+import { StoredHeader, storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
+import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { epochAt, epochsOf } from './history.ts';
+import { askLeader, patienceMs, pause, type StepTarget } from './leader.ts';
+import { emptyBatch, markerBatch } from './made-batches.ts';
+import type { PlannedPartition, PlannedTopic } from './plan.ts';
+
+function targetOf({ name, source }: PlannedTopic, { records }: PlannedPartition): StepTarget {
+  return { topic: name, partition: records.partition, source };
+}
+
+/** Lets the leader's log begin behind the borrowed segments, unless it has come that far. Returns its end. */
+async function begin(client: Client, topic: PlannedTopic, partition: PlannedPartition): Promise<number> {
+  const target = targetOf(topic, partition);
+  const { records, borrowed } = partition;
+  const last = borrowed.at(-1);
+  if (last === undefined) return (await askLeader(client, target)).endOffset;
+  const producerSnapshot = await records.snapshot(last);
+  const tiered = { logStartOffset: records.history.startOffset, epochs: epochsOf(borrowed), producerSnapshot };
+  let afterOffset = 0;
+  for (;;) {
+    const { endOffset } = await askLeader(client, { ...target, afterOffset, beginOffset: last.endOffset + 1, tiered });
+    if (endOffset > last.endOffset) return endOffset;
+    // A follower that had not begun yet may have become leader with the log start alone.
+    if (endOffset === afterOffset) throw new CommandError(`${partitionName(target)} does not begin where it should`);
+    afterOffset = endOffset;
+  }
+}
+
+/** Resolves when all replicas in sync have everything. `copied` is told the bytes of each step. */
+export async function fill(
+  client: Client,
+  topic: PlannedTopic,
+  partition: PlannedPartition,
+  copied: (bytes: number) => void,
+): Promise<void> {
+  const target = targetOf(topic, partition);
+  const finalOffset = partition.cut.endOffset + partition.cut.closings.length;
+  let [bestOffset, bestMs, round] = [-1, 0, 0];
+  for (;;) {
+    const fromOffset = await begin(client, topic, partition);
+    await copy(client, target, remaining(topic, partition, fromOffset), partition, fromOffset, copied);
+    const { endOffset, isReplicated } = await askLeader(client, target);
+    if (endOffset === finalOffset && isReplicated) return;
+    const name = partitionName(target);
+    if (endOffset > finalOffset)
+      throw new CommandError(`${name} has records after offset ${finalOffset}, the backup's end`);
+    if (endOffset > bestOffset) [bestOffset, bestMs, round] = [endOffset, performance.now(), 0];
+    else if (performance.now() - bestMs > patienceMs) {
+      throw new CommandError(`The replicas of ${name} do not reach offset ${finalOffset}; their logs may say why`);
+    }
+    await pause(round++);
+  }
+}
+
+/** Ends early if the leader's log is not where it was expected, as after an election. */
+async function copy(
+  client: Client,
+  target: StepTarget,
+  runs: AsyncIterable<Uint8Array>,
+  { records }: PlannedPartition,
+  fromOffset: number,
+  copied: (bytes: number) => void,
+): Promise<void> {
+  const { startOffset } = records.history;
+  let afterOffset = fromOffset;
+  const send = async (batches: Uint8Array): Promise<boolean> => {
+    const first = new StoredHeader().open(batches, 0, startOffset);
+    const beginOffset = Math.min(startOffset, batchBaseOffset(first.bytes, first.at));
+    const { endOffset } = await askLeader(client, { ...target, afterOffset, beginOffset, batches });
+    afterOffset = endOf(batches);
+    copied(batches.length);
+    return endOffset === afterOffset;
+  };
+  // The next run is read while one is on its way.
+  const iterator = runs[Symbol.asyncIterator]();
+  try {
+    for (let next = await iterator.next(); next.done !== true; ) {
+      const [isInStep, following] = await Promise.all([send(next.value), iterator.next()]);
+      if (!isInStep) return;
+      next = following;
+    }
+  } finally {
+    await iterator.return?.();
+  }
+}
+
+function endOf(batches: Uint8Array): number {
+  let lastAt = 0;
+  for (const walk = walkStored(batches); walk.next(); ) lastAt = walk.at;
+  return storedLastOffset(batches, lastAt) + 1;
+}
+
+/** Everything that the log must have from `fromOffset` on. */
+async function* remaining({ timeMs }: PlannedTopic, { records, cut }: PlannedPartition, fromOffset: number) {
+  let nextOffset = fromOffset;
+  for await (const run of records.batches(Math.max(fromOffset, records.history.startOffset), cut.endOffset)) {
+    nextOffset = endOf(run);
+    yield run;
+  }
+  const epoch = epochAt(records.history.segments, cut.endOffset - 1);
+  const made = cut.closings
+    .map((closing, index) => markerBatch(closing, cut.endOffset + index, epoch, timeMs))
+    .slice(Math.max(0, nextOffset - cut.endOffset));
+  if (nextOffset < cut.endOffset) made.unshift(emptyBatch(cut.endOffset - 1, epoch, timeMs));
+  if (made.length > 0) yield Buffer.concat(made);
+}

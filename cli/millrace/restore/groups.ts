@@ -1,0 +1,96 @@
+/** The offsets and configurations of groups. */
+
+import { alterConfigs } from '../../../client/alter-configs.ts';
+import { byTopic } from '../../../client/ask-leaders.ts';
+import type { Client } from '../../../client/client.ts';
+import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { setShareGroupOffsets } from '../../../client/share-groups.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { GroupOffset } from '../backup/manifest.ts';
+import type { Position } from './commits.ts';
+import { patiently } from './leader.ts';
+
+export type PlannedOffset = Pick<GroupOffset, 'topic' | 'partition' | 'offset' | 'leaderEpoch' | 'metadata'>;
+
+export interface PlannedGroup {
+  readonly name: string;
+  isShare: boolean;
+  configs: Readonly<Record<string, string>>;
+  readonly offsets: PlannedOffset[];
+}
+
+/** Later versions name topics by their ids. */
+const lastCommitWithNames = 9;
+const deadLetterKey = 'errors.deadletterqueue.topic.name';
+
+/** Adds a group's position in the restored topic of this name, whose partition ends at `endOffset`. Pure. */
+export function addOffset(planned: Map<string, PlannedGroup>, position: Position, topic: string, endOffset: number) {
+  const { commit, partition } = position;
+  if (commit === null) return;
+  const { offset, leaderEpoch, metadata } =
+    commit.offset <= endOffset ? commit : { offset: endOffset, leaderEpoch: -1, metadata: '' };
+  const group = groupIn(planned, position.group);
+  group.isShare = position.isShare;
+  group.offsets.push({ topic, partition, offset, leaderEpoch, metadata });
+}
+
+export function groupIn(planned: Map<string, PlannedGroup>, name: string): PlannedGroup {
+  const group = planned.get(name) ?? { name, isShare: false, configs: {}, offsets: [] };
+  planned.set(name, group);
+  return group;
+}
+
+/** The names of those with offsets to set that have members now. */
+export async function activeGroups(client: Client, groups: readonly PlannedGroup[]): Promise<string[]> {
+  const wanted = new Set(groups.filter(({ offsets }) => offsets.length > 0).map(({ name }) => name));
+  if (wanted.size === 0) return [];
+  const active = (await client.admin.groups()).filter(({ groupState }) => !['Empty', 'Dead'].includes(groupState));
+  return [...wanted.intersection(new Set(active.map(({ groupId }) => groupId)))].sort();
+}
+
+/** Returns a warning, or null. The coordinator refuses offsets if the group has members. */
+export async function restoreGroup(client: Client, group: PlannedGroup): Promise<string | null> {
+  const { name, isShare, offsets } = group;
+  const warning = await restoreConfigs(client, group);
+  if (offsets.length > 0) await patiently(() => (isShare ? setShareGroupOffsets : commit)(client, name, offsets));
+  return warning;
+}
+
+/** Keys that the group has by now stay as they are. */
+async function restoreConfigs(client: Client, { name, configs }: PlannedGroup): Promise<string | null> {
+  const set = new Map(Object.entries(configs));
+  if (set.size === 0) return null;
+  const resource = { type: resourceType.group, name };
+  const [present] = await describeConfigs(client, [resource]);
+  for (const each of present!) if (each.configSource === configSource.group) set.delete(each.name);
+  try {
+    await alterConfigs(client, resource, { set });
+    return null;
+  } catch (error) {
+    // The old cluster may have allowed another prefix, or may not have checked the name.
+    const isInvalid = error instanceof KafkaError && error.code === errorCode.INVALID_CONFIG;
+    if (!isInvalid || !set.delete(deadLetterKey)) throw error;
+    await alterConfigs(client, resource, { set });
+    return `Group ${name} has no dead-letter topic, because the cluster refuses ${deadLetterKey}=${configs[deadLetterKey]}: ${error.message}`;
+  }
+}
+
+async function commit(client: Client, group: string, offsets: readonly PlannedOffset[]): Promise<void> {
+  const topics = [...byTopic(offsets)].map(([name, own]) => ({
+    name,
+    partitions: own.map(({ partition, offset, leaderEpoch, metadata }) => ({
+      partitionIndex: partition,
+      committedOffset: BigInt(offset),
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: metadata,
+    })),
+  }));
+  const request = { groupId: group, generationIdOrMemberEpoch: -1, memberId: '', topics };
+  const options = { coordinatorOf: { group }, newestVersion: lastCommitWithNames, isRepeatable: true };
+  for (const { name, partitions } of (await client.call(apiKey.OffsetCommit, request, options)).topics) {
+    for (const each of partitions)
+      refuseError(each.errorCode, `offset of ${name}-${each.partitionIndex} for group ${group}`);
+  }
+}

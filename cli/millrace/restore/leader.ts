@@ -1,0 +1,83 @@
+/** The steps of a restore, sent to the leader of a partition. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { partitionName } from '../../../client/ask-leaders.ts';
+import type { CallOptions, Client } from '../../../client/client.ts';
+import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import {
+  type RestoreAnswer,
+  type RestoreStep,
+  readRestoreAnswer,
+  restoreStepField,
+} from '../../../engine/protocol/restore-fields.ts';
+import { emptyBytes } from '../../../engine/protocol/types.ts';
+import { CommandError } from '../../kit/command-error.ts';
+
+/** How long a partition may make no progress: enough for an election, and for a follower to leave the ISR. */
+export const patienceMs = 120_000;
+const longestPauseMs = 500;
+
+export type StepTarget = Pick<RestoreStep, 'topic' | 'partition' | 'source'>;
+
+/** Only asks where the log ends. */
+const question = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
+
+const passing: ReadonlySet<number> = new Set([
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  errorCode.LEADER_NOT_AVAILABLE,
+  errorCode.NOT_LEADER_OR_FOLLOWER,
+  errorCode.REQUEST_TIMED_OUT,
+  errorCode.NOT_ENOUGH_REPLICAS,
+  errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+  errorCode.KAFKA_STORAGE_ERROR,
+]);
+
+/** Other brokers see a request without markers, and do nothing. Throws CommandError for those. */
+export async function sendStep(client: Client, step: StepTarget & Partial<RestoreStep>, to: CallOptions) {
+  const unknownTaggedFields = restoreStepField({ ...question, ...step });
+  const response = await client.call(apiKey.WriteTxnMarkers, { unknownTaggedFields }, { ...to, isRepeatable: true });
+  const answer = readRestoreAnswer(response.unknownTaggedFields);
+  if (answer !== null) return answer;
+  const broker = to.node === undefined ? `The leader of ${partitionName(step)}` : `Broker ${to.node}`;
+  throw new CommandError(`${broker} cannot restore records: it is Apache Kafka, or an older release of Millrace`);
+}
+
+/** Throws CommandError unless all these brokers would take a restore from this client. Nothing is written. */
+export async function checkBrokers(client: Client, nodes: readonly number[]): Promise<void> {
+  for (const node of nodes) {
+    const answer = await sendStep(client, { topic: '', partition: 0, source: '' }, { node });
+    if (answer.errorCode === errorCode.CLUSTER_AUTHORIZATION_FAILED) {
+      throw new CommandError('A restore needs the permission Alter on the cluster, and this user does not have it');
+    }
+  }
+}
+
+/** Tries again while the leader changes. A step that was carried out before changes nothing. Throws KafkaError. */
+export function askLeader(client: Client, step: StepTarget & Partial<RestoreStep>): Promise<RestoreAnswer> {
+  return patiently(async (isAgain) => {
+    if (isAgain) await client.admin.topic(step.topic);
+    const answer = await sendStep(client, step, { leaderOf: step });
+    refuseError(answer.errorCode, `partition ${partitionName(step)}`, answer.errorMessage);
+    return answer;
+  });
+}
+
+/** Repeats work that fails because a broker has not heard of a new topic yet, or because a leader changes. */
+export async function patiently<T>(work: (isAgain: boolean) => Promise<T>): Promise<T> {
+  const untilMs = performance.now() + patienceMs;
+  for (let round = 0; ; round++) {
+    try {
+      return await work(round > 0);
+    } catch (error) {
+      const isPassing =
+        error instanceof KafkaError ? passing.has(error.code) : error instanceof NoAnswer && error.isCutOff;
+      if (!isPassing || performance.now() > untilMs) throw error;
+    }
+    await pause(round);
+  }
+}
+
+export function pause(round: number): Promise<void> {
+  return sleep(Math.min(5 * 2 ** round, longestPauseMs));
+}

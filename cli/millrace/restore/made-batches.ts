@@ -1,0 +1,25 @@
+/** The only batches that a restore makes itself. They are the same each time, because a restore may be run again. */
+import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../../engine/protocol/batch-layout.ts';
+import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
+import * as view from '../../../engine/protocol/records/batch-view.ts';
+import { writeInt32 } from '../../../engine/protocol/records/big-endian.ts';
+import { controlRecordType, endTxnMarkerValue } from '../../../engine/protocol/records/control-records.ts';
+import { checksum } from '../../../native-bindings/checksum.ts';
+import type { Closing } from './cut.ts';
+
+export function markerBatch({ isCommit, ...producer }: Closing, offset: number, epoch: number, timeMs: number) {
+  const place = { baseOffset: offset, partitionLeaderEpoch: epoch };
+  return new BatchBuilder({ ...producer, ...place, isTransactional: true, isControl: true })
+    .appendControl(timeMs, isCommit ? controlRecordType.commit : controlRecordType.abort, endTxnMarkerValue(0))
+    .build(checksum);
+}
+
+/** A batch without records, as compaction leaves them. It takes the end of a log to `offset + 1` on all replicas. */
+export function emptyBatch(offset: number, epoch: number, timeMs: number): Uint8Array {
+  const whole = new BatchBuilder({ baseOffset: offset, partitionLeaderEpoch: epoch }).append(timeMs, null, null);
+  const bytes = whole.build(checksum).slice(0, batchHeaderBytes);
+  writeInt32(bytes, batchLayout.batchLength, batchHeaderBytes - logOverheadBytes);
+  writeInt32(bytes, batchLayout.recordCount, 0);
+  view.sealBatch(bytes, 0, checksum);
+  return bytes;
+}

@@ -1,0 +1,311 @@
+/** Finds out everything that a restore will do. It writes nothing. */
+import type { Client } from '../../../client/client.ts';
+import { zeroUuid } from '../../../engine/base/brands.ts';
+import { restoreEpochStep } from '../../../engine/base/restore.ts';
+import { isTrue } from '../../../engine/metadata/config/types.ts';
+import type { RestoredTopic } from '../../../engine/protocol/restore-fields.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import type { SegmentEntry } from '../backup/manifest.ts';
+import type { BackupPlace } from '../backup/place.ts';
+import { topicPattern } from '../backup/topic-patterns.ts';
+import { noAccess, type PlannedAccess, planAccess } from './access.ts';
+import { backupWarnings, earlierStates, hasTransactions } from './backup-differences.ts';
+import { backupsOf } from './backups.ts';
+import { borrowable, whyNotAtOnce } from './borrow.ts';
+import { type ChosenTopic, choose } from './choose.ts';
+import { backupIdsOf, displacedBackup } from './clusters.ts';
+import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
+import type { PartitionCut } from './cut.ts';
+import { differenceText, type RestoreDifference } from './differences.ts';
+import { planGroups } from './group-plan.ts';
+import { activeGroups, type PlannedGroup } from './groups.ts';
+import { epochsOf } from './history.ts';
+import { grouped, some } from './notes.ts';
+import { firstProducerId } from './producer-ids.ts';
+import { markText, readMark } from './progress-mark.ts';
+import { type PartitionRecords, planRecords } from './records.ts';
+import type { BackedPartition } from './source.ts';
+import { effectiveConfigs, survey, type TargetCluster } from './target.ts';
+import { topicDifferences } from './topic-differences.ts';
+
+export interface RestoreOptions {
+  /** Null: the whole cluster. */
+  readonly topics: readonly string[] | null;
+  readonly as: string | null;
+  /** The cluster whose backups count; null for any. */
+  readonly clusterId: string | null;
+  /** The only backup that counts; null for all. */
+  readonly backupId: string | null;
+  readonly atMs: number | null;
+  readonly replicationFactor: number | undefined;
+  readonly verify: boolean;
+  readonly copy: boolean;
+  readonly skipExisting: boolean;
+  readonly skipActiveGroups: boolean;
+  readonly keepRetention: boolean;
+}
+
+export interface PlannedPartition {
+  readonly records: BackedPartition;
+  readonly cut: PartitionCut;
+  /** The first segments, which stay in the backup; the rest is copied. */
+  readonly borrowed: readonly SegmentEntry[];
+}
+
+export interface PlannedTopic {
+  readonly name: string;
+  readonly chosen: ChosenTopic;
+  /** The value of its `restoreKey`. */
+  readonly source: string;
+  /** An interrupted restore has created it. */
+  readonly isBegun: boolean;
+  readonly isAtOnce: boolean;
+  /** The time whose state it gets. */
+  readonly timeMs: number;
+  readonly replicationFactor: number;
+  /** As they are in the end. */
+  readonly configs: Map<string, string>;
+  readonly inherited: RestoredTopic;
+  readonly partitions: readonly PlannedPartition[];
+}
+
+export interface RestorePlan {
+  readonly target: TargetCluster;
+  readonly topics: readonly PlannedTopic[];
+  readonly groups: readonly PlannedGroup[];
+  readonly access: PlannedAccess;
+  /** The lowest producer id from now on, if the whole cluster is restored and no topic brings that id; else null. */
+  readonly nextProducerId: bigint | null;
+  /** What the user should know, in sentences. */
+  readonly notes: readonly string[];
+  /** Those that need no flag are also among the notes. */
+  readonly differences: readonly RestoreDifference[];
+  /** Why the restore cannot begin; null if it can. */
+  readonly obstacle: string | null;
+}
+
+/** Throws CommandError, DamagedBackup, StoreError and the client's errors. */
+export async function makePlan(client: Client, place: BackupPlace, options: RestoreOptions): Promise<RestorePlan> {
+  const target = await survey(client);
+  const ids = await idsToUse(place, target, options);
+  const { atMs } = options;
+  const backups = backupsOf(place, ids);
+  const choice = await choose(backups, options.topics, atMs);
+  const notes: string[] = [];
+  if (choice.topics.length === 0 && ids.length > 1) notes.push('The backup has no topics; --at chooses an earlier one');
+  const chosen = withoutExisting(choice.topics, target, options, notes);
+  const { address } = place.objects;
+  const mayBorrow = !options.copy && target.tierAddress !== null && address.startsWith(target.tierAddress);
+  const records = await planRecords(place, chosen, { ...options, mayBorrow, groups: backups.groups });
+  const facts = { target, options, notes, chosen, newestId: ids.at(-1)!, address, nowMs: Date.now() };
+  const topics = chosen.map((each) => planTopic(each, records.topics.get(each)!, facts));
+  await inParallel(topics, requestsAtOnce, (topic) => guardRetention(client, topic, options, notes));
+  if (!records.isVerified && topics.some(({ isAtOnce }) => isAtOnce)) {
+    notes.push(
+      'The segments that stay in the backup are all there, but were not read; --verify compares their checksums',
+    );
+  }
+  const skipped = new Set([...new Set(choice.topics).difference(new Set(chosen))].map(({ entry }) => entry.name));
+  const differences = [
+    ...(await displacedBackup(place, ids, choice, options.topics)),
+    ...choice.differences.filter(({ topic }) => !skipped.has(topic!)),
+    ...(await earlierStates(records.topics, atMs)),
+    ...topicDifferences(records.topics, atMs),
+  ];
+  backupWarnings(chosen, differences, notes);
+  const usesTransactions = () => hasTransactions(records.topics, chosen);
+  const ofGroups = { atMs, outcomes: records.outcomes, usesTransactions, differences, groups: backups.groups };
+  const all = await planGroups(topics, choice.whole, ofGroups);
+  const active = new Set(await activeGroups(client, all));
+  // Members of these groups read the topic under its old name.
+  const maySkip = options.skipActiveGroups || options.as !== null;
+  const names = some([...active]);
+  if (active.size > 0 && maySkip) notes.push(`Groups with members get no offsets: ${names}`);
+  const advice = 'Stop the members and run this again, or add --skip-active-groups';
+  const obstacle =
+    active.size > 0 && !maySkip ? `Groups with members cannot get their offsets: ${names}. ${advice}` : null;
+  const access = choice.whole === null ? noAccess : await planAccess(client, await place.access(choice.whole), notes);
+  return {
+    target,
+    topics,
+    groups: all.filter(({ name }) => !active.has(name)),
+    access,
+    nextProducerId:
+      choice.whole === null || topics.length > 0
+        ? null
+        : firstProducerId(BigInt(choice.whole.highestProducerId), facts.nowMs),
+    notes: grouped([...notes, ...differences.filter(({ needsFlag }) => !needsFlag).map(differenceText)]),
+    differences,
+    obstacle,
+  };
+}
+
+/** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
+async function idsToUse(place: BackupPlace, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
+  const ids = await backupIdsOf(place, options.clusterId);
+  if (options.backupId !== null) {
+    if (ids.includes(options.backupId)) return [options.backupId];
+    throw new CommandError(`There is no backup ${options.backupId}; \`millrace backup list\` shows what there is`);
+  }
+  const patterns = (options.as === null ? (options.topics ?? ['*']) : [options.as]).map(topicPattern);
+  const own = [...topics].filter(([name, text]) => text !== '' && patterns.some((pattern) => pattern.test(name)));
+  const marks = own.flatMap(([, text]) => readMark(text) ?? []);
+  const begun = marks.find(({ backupId, atMs }) => atMs === options.atMs && ids.includes(backupId));
+  return begun === undefined ? ids : ids.filter((id) => id <= begun.newestId);
+}
+
+function withoutExisting(
+  topics: readonly ChosenTopic[],
+  target: TargetCluster,
+  options: RestoreOptions,
+  notes: string[],
+) {
+  const nameOf = ({ entry }: ChosenTopic): string => options.as ?? entry.name;
+  const existing = topics.filter((topic) => {
+    const text = target.topics.get(nameOf(topic));
+    if (text === undefined || text === '') return text === '';
+    const mark = readMark(text);
+    if (mark?.backupId === topic.manifest.id && mark.topic === topic.entry.name && mark.atMs === options.atMs)
+      return false;
+    throw new CommandError(
+      `Another restore of ${nameOf(topic)} has begun (${text}). Run that command again, or delete the topic`,
+    );
+  });
+  if (existing.length === 0) return topics;
+  const names = some(existing.map(nameOf));
+  if (!options.skipExisting) {
+    const advice = `Restore it under another name (--topics ${existing[0]!.entry.name} --as NAME), delete it first, or add --skip-existing`;
+    throw new CommandError(`A restore never overwrites a topic, and the cluster has ${names}. ${advice}`);
+  }
+  notes.push(`Topics that exist are left as they are, with their groups: ${names}`);
+  const skipped = new Set(existing);
+  return topics.filter((topic) => !skipped.has(topic));
+}
+
+interface Facts {
+  readonly target: TargetCluster;
+  readonly options: RestoreOptions;
+  readonly notes: string[];
+  readonly chosen: readonly ChosenTopic[];
+  readonly nowMs: number;
+  readonly newestId: string;
+  /** Of the backups. */
+  readonly address: string;
+}
+
+function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], facts: Facts): PlannedTopic {
+  const { target, options } = facts;
+  const { entry, manifest } = chosen;
+  const sources = planned.map(({ records }) => records);
+  const name = options.as ?? entry.name;
+  // The later backup may have the very mistake that the restore is to undo.
+  const then = (chosen.before ?? chosen).entry;
+  const hasTier = target.tierAddress !== null;
+  const { replicationFactor, configs, notes } = fitted(then, target.brokerCount, hasTier, options.replicationFactor);
+  notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
+  const begun = readMark(target.topics.get(name) ?? '');
+  const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
+  const hindrance = mayBorrow ? whyNotAtOnce(configs, sources, facts.address, target.tierAddress) : null;
+  if (hindrance !== null && begun !== null) throw new CommandError(`The restore of ${name} cannot go on: ${hindrance}`);
+  if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);
+  const partitions = planned.map(({ records, cut }) => {
+    return {
+      records,
+      cut,
+      borrowed: mayBorrow && hindrance === null ? borrowable(records.history, cut.endOffset) : [],
+    };
+  });
+  const isAtOnce = partitions.some(({ borrowed }) => borrowed.length > 0);
+  if (isAtOnce) {
+    configs.set('remote.storage.enable', 'true');
+    notes.push('its records stay in the backup and are served as tiered storage; a pin keeps prune away from them');
+  }
+  const newIdReason = whyNewId(chosen, name, configs, target);
+  if (newIdReason !== null) notes.push(`it gets a new id, because ${newIdReason}`);
+  for (const note of notes) facts.notes.push(`Topic ${name}: ${note}`);
+  const highestEpoch = sources.reduce(
+    (highest, { history }) => Math.max(highest, history.leaderEpoch, epochsOf(history.segments).at(-1)?.epoch ?? 0),
+    0,
+  );
+  const inherited = {
+    topicId: newIdReason === null ? entry.id : zeroUuid,
+    leaderEpoch: highestEpoch + restoreEpochStep,
+    nextProducerId: firstProducerId(BigInt(manifest.highestProducerId), facts.nowMs),
+  };
+  const { atMs } = options;
+  const source = markText(
+    begun ?? { backupId: manifest.id, topic: entry.name, atMs, newestId: facts.newestId, isAtOnce },
+  );
+  const timeMs = Math.min(manifest.takenAtMs, atMs ?? Number.POSITIVE_INFINITY);
+  return {
+    name,
+    chosen,
+    source,
+    isBegun: begun !== null,
+    isAtOnce,
+    timeMs,
+    replicationFactor,
+    configs,
+    inherited,
+    partitions,
+  };
+}
+
+/** Where the topic is as it was, and yet does not fit its new name or cluster. */
+function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map<string, string>, facts: Facts) {
+  const { target, options } = facts;
+  const notes: string[] = [];
+  const usual = target.defaultReplicationFactor;
+  if (options.replicationFactor === undefined && replicationFactor < usual) {
+    const factors = `it keeps its replication factor of ${replicationFactor}, and this cluster's default is ${usual}`;
+    notes.push(`${factors}; --replication-factor sets another one`);
+  }
+  const name = options.as ?? topic.entry.name;
+  const subjects = checkedSubjects(name, configs);
+  const getsSchemas = () => facts.chosen.some(({ entry }) => entry.name === '_schemas');
+  const isElsewhere = topic.manifest.clusterId !== target.clusterId || !target.topics.has('_schemas');
+  if (subjects.length > 0 && (name !== topic.entry.name || (isElsewhere && !getsSchemas()))) {
+    notes.push(
+      `it takes new records only with a schema of ${subjects.join(' and ')}, which this restore does not register`,
+    );
+  }
+  return notes;
+}
+
+function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<string, string>, target: TargetCluster) {
+  if (name !== entry.name) return 'the old one belongs to the old name';
+  if (manifest.clusterId === target.clusterId || [...target.topics.values()].includes('')) {
+    return 'the cluster is not new, and may still have replicas or state of a topic with the old one';
+  }
+  const isTiered = isTrue(configs.get('remote.storage.enable'));
+  return isTiered ? 'the bucket may still have segments of the old topic under the old one' : null;
+}
+
+export function contentsOf({ partitions, timeMs }: PlannedTopic): Contents & { readonly totalBytes: number } {
+  let [oldestMs, sizeBytes, totalBytes] = [Number.POSITIVE_INFINITY, 0, 0];
+  for (const { records, cut } of partitions) {
+    const { segments, startOffset } = records.history;
+    const kept = segments.filter(
+      (each) => each.endOffset >= startOffset && Math.max(each.startOffset, startOffset) < cut.endOffset,
+    );
+    const oldest = kept.find(({ maxTimestampMs }) => maxTimestampMs >= 0);
+    if (oldest !== undefined) oldestMs = Math.min(oldestMs, oldest.maxTimestampMs, timeMs);
+    const bytes = kept.reduce((sum, each) => sum + each.sizeBytes, 0);
+    sizeBytes = Math.max(sizeBytes, bytes);
+    totalBytes += bytes;
+  }
+  return { oldestMs, sizeBytes, totalBytes };
+}
+
+async function guardRetention(client: Client, topic: PlannedTopic, options: RestoreOptions, notes: string[]) {
+  const effective = await effectiveConfigs(client, topic);
+  for (const { key, value, text } of threats(effective, contentsOf(topic), Date.now())) {
+    if (options.keepRetention) notes.push(`Topic ${topic.name}: ${text}, so retention will soon delete records`);
+    else {
+      topic.configs.set(key, value);
+      const back = `millrace config topic ${topic.name} --set ${key}=${effective.get(key)}`;
+      notes.push(`Topic ${topic.name}: ${text}, so that key is raised to ${value}. \`${back}\` sets it back`);
+    }
+  }
+}

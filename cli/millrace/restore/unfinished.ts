@@ -1,0 +1,43 @@
+/** The topics that a restore has created and not opened yet. */
+import type { Client } from '../../../client/client.ts';
+import { resourceType } from '../../../client/describe-configs.ts';
+import { restoreKey } from '../../../engine/base/restore.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+import { inPieces } from './access.ts';
+import { some } from './notes.ts';
+import { readMark } from './progress-mark.ts';
+import { timeText } from './time.ts';
+
+/** Maps all topics but Kafka's internal ones to their `restoreKey`, which is empty for a topic in use. */
+export async function restoreMarks(client: Client): Promise<Map<string, string>> {
+  const names = (await client.admin.allTopics()).filter((each) => !each.isInternal).map(({ name }) => name);
+  const marks = new Map<string, string>();
+  for (const piece of inPieces(names.filter((name) => !name.startsWith('__remote_log_')))) {
+    const configurationKeys = [restoreKey];
+    const resources = piece.map((resourceName) => ({
+      resourceType: resourceType.topic,
+      resourceName,
+      configurationKeys,
+    }));
+    for (const { resourceName, configs } of (await client.call(apiKey.DescribeConfigs, { resources })).results) {
+      marks.set(resourceName, configs[0]?.value ?? '');
+    }
+  }
+  return marks;
+}
+
+/** One warning for each restore that is running or was interrupted. It sees the topics that the user may describe. */
+export async function unfinishedRestores(client: Client): Promise<Obstacle[]> {
+  const closed = [...(await restoreMarks(client))].filter(([, text]) => text !== '');
+  return [...Map.groupBy(closed, ([, text]) => sourceText(text))].map(([source, topics]) => ({
+    what: `The restore of ${some(topics.map(([name]) => name).sort())} from ${source} is not finished. Clients cannot use these topics, and backups leave them out.`,
+    advice: 'If `millrace backup restore` is no longer running, run the same command again, or delete the topics.',
+  }));
+}
+
+function sourceText(text: string): string {
+  const mark = readMark(text);
+  if (mark === null) return JSON.stringify(text);
+  return `backup ${mark.backupId}${mark.atMs === null ? '' : ` (--at ${timeText(mark.atMs)})`}`;
+}

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { test } from 'node:test';
+import type { Command } from '../../../../cli/kit/command.ts';
+import { runOurs } from '../../../support/apache/same-command.ts';
+
+const cli = join(import.meta.dirname, '../../../../cli/kafka');
+/** They take no flags of Apache Kafka's tools. */
+const without = ['kafka-server-daemon.ts', 'kafka-server-stop.ts'];
+
+for (const name of globSync('kafka-*.ts', { cwd: cli }).filter((each) => !without.includes(each))) {
+  test(`${basename(name, '.ts')} --version prints the release that it matches`, async () => {
+    const { run } = (await import(join(cli, name))) as { run: Command };
+    assert.deepEqual(await runOurs(run, ['--version']), { code: 0, stdout: '4.4.0\n', stderr: '' });
+  });
+}

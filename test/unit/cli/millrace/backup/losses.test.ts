@@ -1,0 +1,58 @@
+/** A backup notices that it has less than it should, and prune does not let a rebuilt cluster displace the lost one. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { summariesOf } from '../../../../../cli/millrace/backup/generations.ts';
+import { lossesOf } from '../../../../../cli/millrace/backup/losses.ts';
+import type { Manifest, PartitionEntry } from '../../../../../cli/millrace/backup/manifest.ts';
+import { keptBy } from '../../../../../cli/millrace/backup/prune.ts';
+
+const nowMs = 10_000;
+
+function warnings(startOffset: number, settings: object, hasEarlier = true, name = 'a'): string {
+  const segments = [0, 1].map((at) => ({
+    startOffset: 50 * at,
+    endOffset: 50 * at + 49,
+    maxTimestampMs: 5000 + 4000 * at,
+  }));
+  const earlier = [{ partition: 0, startOffset: 0, endOffset: 100, segments }] as unknown as PartitionEntry[];
+  const topic = {
+    name,
+    settings: { retentionMs: -1, retentionBytes: -1, isTiered: true, ...settings },
+    starts: [startOffset],
+    partitions: [{ partition: 0, startOffset } as PartitionEntry],
+    earlier: hasEarlier ? earlier : [],
+  };
+  return lossesOf(topic, nowMs).join('\n');
+}
+
+test('a log start that moves past records that retention has not expired is a warning', () => {
+  assert.match(warnings(70, {}), /^topic a: the log start has moved past offsets 0 to 69 of partition 0.*remote check/);
+  assert.match(warnings(70, {}, false), /moved past offsets 0 to 69/);
+  assert.match(warnings(100, { retentionMs: 2000 }), /moved past offsets 0 to 99/);
+  for (const limit of [{ retentionMs: 2000 }, { retentionBytes: 10 }]) assert.equal(warnings(70, limit), '');
+  assert.equal(warnings(0, {}), '');
+  assert.equal(warnings(70, { isTiered: false }, false), '');
+});
+
+test('records that came and went between two backups are a warning, except in the topics that Kafka Streams purges', () => {
+  assert.match(
+    warnings(150, { retentionMs: 1 }),
+    /^topic a: offsets 100 to 149 of partition 0 were deleted before [\w ]+$/,
+  );
+  assert.equal(warnings(150, {}, true, 'app-counts-repartition'), '');
+});
+
+test('prune keeps the last backup of a lost cluster whose successor has the same id', async () => {
+  const kept = async (...backups: (readonly [topicIds: string[], internalTopicIds?: string[]])[]) => {
+    const manifests = backups.map(([ids, internalTopicIds], index) => {
+      const topics = ids.map((id) => ({ id }));
+      return { id: `${index}`, clusterId: 'same', selection: null, takenAtMs: index, topics, internalTopicIds };
+    });
+    const all = await summariesOf(Object.keys(manifests), async (id) => manifests[Number(id)] as unknown as Manifest);
+    return [...keptBy({ keepDaily: 30 }, all, nowMs)].join();
+  };
+  assert.equal(await kept([['a']], [['a', 'b']], [[]], [['c']], [['c']]), '1,4');
+  assert.equal(await kept([['a'], ['offsets']], [['c'], ['other offsets']]), '0,1');
+  assert.equal(await kept([['a']], [['a', 'b']], [['b']]), '2');
+  assert.equal(await kept([['a'], ['offsets']], [['c'], ['offsets']]), '1');
+});

@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { parseProperties } from '#engine/metadata/config/properties.ts';
+import {
+  clusterIdOf,
+  containerProperties,
+  type Environment,
+} from '../../../../../cli/millrace/container/container-properties.ts';
+
+const read = (environment: Environment, mounted = ''): Map<string, string> =>
+  parseProperties(containerProperties(environment, mounted));
+const pick = (properties: ReadonlyMap<string, string>, ...keys: string[]): (string | undefined)[] =>
+  keys.map((key) => properties.get(key));
+
+const roles = { KAFKA_PROCESS_ROLES: 'broker', KAFKA_NODE_ID: '2' };
+
+test('a variable is the key with other separators', () => {
+  const properties = read({
+    ...roles,
+    KAFKA_LOG_DIRS: '/data',
+    KAFKA_LISTENER_NAME_PLAIN___TEXT_SSL_KEY__X: 'y',
+    KAFKA_HEAP_OPTS: '-Xmx1G',
+    KAFKA_LOG4J_ROOT_LOGLEVEL: 'WARN',
+    HOME: '/root',
+  });
+  assert.deepEqual(Object.fromEntries(properties), {
+    'process.roles': 'broker',
+    'node.id': '2',
+    'log.dirs': '/data',
+    'listener.name.plain-text.ssl.key_x': 'y',
+    'millrace.http.allow.anonymous': 'true',
+  });
+});
+
+test('variables win over the mounted file, and the plain form over its alias', () => {
+  const mounted = 'process.roles=broker\nnode.id=1\nnum.partitions=2\nlog.dirs=/mounted\n';
+  const environment = { KAFKA_NUM_PARTITIONS: '3', KAFKA_CFG_NUM_PARTITIONS: '4', KAFKA_CFG_NODE_ID: '5' };
+  const properties = read(environment, mounted);
+  assert.deepEqual(pick(properties, 'num.partitions', 'node.id', 'log.dirs'), ['3', '5', '/mounted']);
+});
+
+test('a broker listens on all interfaces where it advertises one', () => {
+  const advertised = 'A://kafka.example:9092,B://[::1]:9093,';
+  const properties = read({ ...roles, KAFKA_ADVERTISED_LISTENERS: advertised });
+  assert.deepEqual(pick(properties, 'listeners', 'advertised.listeners'), [
+    'A://0.0.0.0:9092,B://0.0.0.0:9093',
+    'A://kafka.example:9092,B://[::1]:9093',
+  ]);
+  const own = read({ ...roles, KAFKA_ADVERTISED_LISTENERS: advertised, KAFKA_LISTENERS: 'A://:1' });
+  assert.equal(own.get('listeners'), 'A://:1');
+  const controller = { KAFKA_PROCESS_ROLES: 'controller', KAFKA_ADVERTISED_LISTENERS: '' };
+  assert.deepEqual(pick(read(controller), 'listeners', 'advertised.listeners'), [undefined, undefined]);
+});
+
+test('without roles the node is a cluster of its own, whatever was set for a ZooKeeper', () => {
+  const nothing = parseBrokerConfig(read({}));
+  assert.deepEqual(
+    nothing.advertisedBrokerListeners.map(({ host, port }) => `${host}:${port}`),
+    ['localhost:9092'],
+  );
+  assert.deepEqual(nothing.logDirs, ['/var/lib/kafka/data']);
+  const old = parseBrokerConfig(
+    read({
+      KAFKA_BROKER_ID: '4',
+      KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181',
+      KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092',
+      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:32768,BROKER://172.17.0.2:9092',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
+      KAFKA_INTER_BROKER_LISTENER_NAME: 'BROKER',
+    }),
+  );
+  assert.ok(old.isBroker && old.isController);
+  assert.equal(old.nodeId, 4);
+  assert.equal(old.interBrokerListenerName, 'BROKER');
+});
+
+test('the id of the cluster comes from the first variable that has one', () => {
+  assert.equal(clusterIdOf({ CLUSTER_ID: 'a', KAFKA_KRAFT_CLUSTER_ID: 'b' }), 'a');
+  assert.equal(clusterIdOf({ CLUSTER_ID: '', KAFKA_KRAFT_CLUSTER_ID: 'b' }), 'b');
+  assert.equal(clusterIdOf({}), undefined);
+});
+
+test('the console, the registry and the REST proxy can be reached from outside, unless the user closes them', () => {
+  const places = (environment: Environment, mounted = '') =>
+    parseBrokerConfig(read(environment, mounted)).gatewayListeners.map(({ host, port }) => `${host}:${port}`);
+  assert.deepEqual(places({}), ['0.0.0.0:8081']);
+  assert.deepEqual(places({ KAFKA_MILLRACE_HTTP_LISTENERS: 'http://127.0.0.1:1' }), ['127.0.0.1:1']);
+  assert.deepEqual(places({ KAFKA_MILLRACE_HTTP_ALLOW_ANONYMOUS: 'false' }), ['127.0.0.1:8081']);
+  assert.deepEqual(places({}, 'millrace.http.allow.anonymous=false'), ['127.0.0.1:8081']);
+});
+
+test('the gateway of a container is no way around certificates', () => {
+  const placeWith = (listeners: string): string | undefined =>
+    parseBrokerConfig(
+      read({
+        KAFKA_LISTENERS: listeners,
+        KAFKA_ADVERTISED_LISTENERS: 'LOCAL://127.0.0.1:9092',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'LOCAL:PLAINTEXT,OUTER:SSL',
+        KAFKA_INTER_BROKER_LISTENER_NAME: 'LOCAL',
+      }),
+    ).gatewayListeners[0]?.host;
+  assert.equal(placeWith('LOCAL://127.0.0.1:9092,OUTER://:9093'), '127.0.0.1');
+  assert.equal(placeWith('LOCAL://:9092,OUTER://:9093'), '0.0.0.0');
+});
+
+test('the example for compose makes a broker for this machine and for other containers', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../../../../docs/operations/cluster-setup.md'), 'utf8');
+  const [, example] = /```yaml compose\n([\s\S]*?)```/.exec(page)!;
+  const environment = Object.fromEntries(
+    [...example!.matchAll(/^ +(KAFKA_\w+): (.*)$/gm)].map(([, name, value]) => [name, value]),
+  );
+  const config = parseBrokerConfig(read(environment));
+  const addresses = config.advertisedBrokerListeners.map(({ host, port }) => `${host}:${port}`);
+  assert.deepEqual(addresses, ['localhost:9092', 'broker:19092']);
+  assert.deepEqual(
+    config.gatewayListeners.map(({ host }) => host),
+    ['0.0.0.0'],
+  );
+  assert.equal(config.metricsListener?.host, '0.0.0.0');
+});

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { lockDirectory } from '#engine/io/directory-lock.ts';
+import { formatNode } from '../../../../../cli/millrace/cluster/prepare.ts';
+import { asOwnerOf } from '../../../../../cli/millrace/node/directories.ts';
+import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
+
+const service = 54_321;
+const skip = process.geteuid?.() !== 0 && 'only root can act as another user';
+
+test("root formats as the owner of the parent, and a node names the owner of root's directory", { skip }, async (t) => {
+  const home = tempDirFor(t);
+  chmodSync(home, 0o755);
+  chownSync(home, service, service);
+  const [file, data, foreign] = ['server.properties', 'lib/data', 'foreign'].map((name) => join(home, name));
+  const lines = [
+    'process.roles=broker',
+    'node.id=4',
+    'controller.quorum.voters=1@127.0.0.1:1',
+    'controller.listener.names=CONTROLLER',
+  ];
+  writeFileSync(file, [...lines, `log.dirs=${data}`].join('\n'));
+  await formatNode(file, 'kfY6lnn8QhWZ0eeGolFNqg', [], (format) => asOwnerOf(data, format));
+  assert.deepEqual(
+    [data, join(data, 'meta.properties')].map((path) => statSync(path).uid),
+    [service, service],
+  );
+  assert.equal(process.geteuid!(), 0);
+
+  mkdirSync(foreign, 0o755);
+  await asOwnerOf(home, () =>
+    assert.rejects(lockDirectory(foreign), /foreign belongs to root, and the node runs as user 54321/),
+  );
+});

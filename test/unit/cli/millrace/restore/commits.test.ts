@@ -1,0 +1,80 @@
+/** Where groups go on after a restore to a point in time. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Commit, GroupsPart } from '../../../../../cli/millrace/backup/manifest.ts';
+import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
+import { Cutter } from '../../../../../cli/millrace/restore/cut.ts';
+import { addOffset, type PlannedGroup } from '../../../../../cli/millrace/restore/groups.ts';
+import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+
+const place = { topic: 'a', partition: 0 };
+const none = new Outcomes([]);
+
+function partOf(commits: readonly Commit[], more: Partial<GroupsPart> = {}): GroupsPart {
+  const known = { ...place, leaderEpoch: 2, metadata: 'm', logOffset: 0, history: commits.slice(0, -1) };
+  const offsets = commits.slice(-1).map((last) => ({ ...known, ...last }));
+  const groups = [{ name: 'g', type: 'classic' as const, configs: {}, offsets }];
+  return { groups, historyFromMs: 0, historyStepMs: 0, resume: null, deleted: [], ...more };
+}
+
+const commits = [
+  { timeMs: 10, offset: 3 },
+  { timeMs: 20, offset: 8 },
+  { timeMs: 30, offset: 9 },
+];
+
+test('a group goes on where it was at the time, and never beyond the restored end', () => {
+  const at = (atMs: number, end: number) => {
+    const planned = new Map<string, PlannedGroup>();
+    for (const each of positionsAt(partOf(commits), null, atMs, none)) addOffset(planned, each, 'b', end);
+    return planned.get('g')?.offsets.map((each) => `${each.topic} ${each.offset} ${each.leaderEpoch} ${each.metadata}`);
+  };
+  assert.deepEqual(
+    [at(Number.POSITIVE_INFINITY, 9), at(15, 9), at(25, 6), at(5, 9)],
+    [['b 9 2 m'], ['b 3 -1 '], ['b 6 -1 '], undefined],
+  );
+});
+
+function positionAt(atMs: number, part: GroupsPart, earlier: GroupsPart | null = null) {
+  const [position] = positionsAt(part, earlier, atMs, none);
+  return [position!.commit?.offset, position!.isExact];
+}
+
+test('a group that was deleted later has its offsets, and one that was deleted before has none', () => {
+  const part = partOf([], { deleted: [{ group: 'g', ...place, history: commits, deletedAtMs: 40 }] });
+  const earlier = partOf(commits.slice(0, 1));
+  assert.deepEqual(positionAt(25, part, earlier), [8, true]);
+  assert.deepEqual(positionAt(45, part, earlier), [undefined, true]);
+});
+
+test('where commits are pruned, compacted or thinned, a group gets the last known offset, which is not called exact', () => {
+  const earlier = partOf(commits.slice(0, 1));
+  assert.deepEqual(positionAt(25, partOf(commits.slice(2), { historyFromMs: 35 }), earlier), [3, false]);
+  assert.deepEqual(positionAt(25, partOf([], { historyFromMs: 35 }), earlier), [3, false]);
+  assert.deepEqual(positionAt(32, partOf(commits.slice(2), { historyFromMs: 35 }), earlier), [9, true]);
+  assert.deepEqual(positionAt(15, partOf(commits, { incompleteUntilMs: 18 })), [3, false]);
+  assert.deepEqual(positionAt(25, partOf(commits, { incompleteUntilMs: 18 })), [8, true]);
+  assert.deepEqual(positionAt(25, partOf(commits, { historyStepMs: 8 })), [8, false]);
+  assert.deepEqual(positionAt(23, partOf(commits, { historyStepMs: 8 })), [8, true]);
+});
+
+for (const step of [0, 1]) {
+  test(`offsets follow their transaction, whichever marker came first (${step === 0 ? 'before' : 'with'} KIP-890)`, () => {
+    for (const [offsetsMs, outputMs] of [
+      [100, 101],
+      [101, 100],
+    ] as const) {
+      const transaction = { producerId: '7', producerEpoch: 0, timeMs: 90, markerEpoch: step };
+      const part = partOf([commits[0]!, { timeMs: offsetsMs, offset: 8, transaction }]);
+      const at = (atMs: number) => {
+        const cutter = new Cutter(atMs, 0, new Map(), true);
+        cutter.take({ kind: 'data', nextOffset: 1, timeMs: 80, producerId: 7n, producerEpoch: 0 });
+        cutter.take({ kind: 'commit', nextOffset: 2, timeMs: outputMs, producerId: 7n, producerEpoch: step });
+        const outcomes = new Outcomes([...cutter.evidence(), ...evidenceIn(part, atMs)]);
+        const isCommitted = cutter.finish(outcomes).closings.every(({ isCommit }) => isCommit);
+        return [isCommitted, positionsAt(part, null, atMs, outcomes)[0]!.commit?.offset];
+      };
+      assert.deepEqual([99, 100, 101].flatMap(at), [false, 3, true, 8, true, 8]);
+    }
+  });
+}

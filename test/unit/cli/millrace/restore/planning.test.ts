@@ -1,0 +1,245 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type {
+  Manifest,
+  PartitionEntry,
+  SegmentEntry,
+  TopicEntry,
+} from '../../../../../cli/millrace/backup/manifest.ts';
+import type { BackupPlace } from '../../../../../cli/millrace/backup/place.ts';
+import { borrowable } from '../../../../../cli/millrace/restore/borrow.ts';
+import { choose } from '../../../../../cli/millrace/restore/choose.ts';
+import { displacedBackup } from '../../../../../cli/millrace/restore/clusters.ts';
+import { fitted, threats } from '../../../../../cli/millrace/restore/configs.ts';
+import { historyOf, joined } from '../../../../../cli/millrace/restore/history.ts';
+import { firstProducerId } from '../../../../../cli/millrace/restore/producer-ids.ts';
+import { markText, readMark } from '../../../../../cli/millrace/restore/progress-mark.ts';
+import { readTime } from '../../../../../cli/millrace/restore/time.ts';
+import { restoreEpochStep } from '../../../../../engine/base/restore.ts';
+
+test('a time without a zone is local, and one that does not exist is refused', (t) => {
+  const zone = process.env.TZ;
+  t.after(() => (zone === undefined ? delete process.env.TZ : (process.env.TZ = zone)));
+  process.env.TZ = 'Europe/Berlin';
+  assert.match(readTime('2026-12-24T10:15').explanation, /local time \(Europe\/Berlin\): 2026-12-24T09:15:00.000Z$/);
+  for (const text of [
+    '2026-12-24 10:15',
+    '2026-12-24T09:15:00Z',
+    '2026-12-24T14:45+0530',
+    '2026-12-24 09:15:00.000999 UTC',
+    String(Date.UTC(2026, 11, 24, 9, 15)),
+    '2026-12-24T04:15:00,0-05',
+  ]) {
+    assert.equal(readTime(text).timeMs, Date.UTC(2026, 11, 24, 9, 15), text);
+  }
+  assert.equal(readTime('2026-07-01').timeMs, Date.UTC(2026, 5, 30, 22));
+  for (const text of ['yesterday', '10:15', '1798000000', '']) assert.throws(() => readTime(text), /is not a time/);
+  for (const text of ['2026-02-30', '2026-13-01', '2026-01-01T25:00'])
+    assert.throws(() => readTime(text), /no such time/);
+  assert.throws(() => readTime('2026-03-29T02:30'), /skipped that time/);
+  assert.match(readTime('2026-10-25T02:30').explanation, /T00:30.* twice; the second is --at 2026-10-25T01:30/);
+  for (const text of ['2026-10-25T01:59', '2026-10-25T03:00']) assert.doesNotMatch(readTime(text).explanation, /twice/);
+});
+
+const topic = (name: string, id = name, more: Partial<TopicEntry> = {}): TopicEntry => {
+  return {
+    name,
+    id,
+    partitionCount: 1,
+    replicationFactor: 3,
+    configs: {},
+    sizeBytes: 0,
+    segmentCount: 0,
+    parts: [],
+    ...more,
+  };
+};
+
+/** Backups at the times 10, 20 …; a topic whose id is a number has had records since that time. */
+async function chosen(
+  lists: readonly (readonly TopicEntry[])[],
+  names: string[] | null,
+  atMs: number | null,
+  partial = -1,
+) {
+  const manifests = lists.map((topics, index) => {
+    return {
+      id: `b${index + 1}`,
+      takenAtMs: 10 * (index + 1),
+      topics,
+      selection: index === partial ? [] : null,
+    } as unknown as Manifest;
+  });
+  const backups = {
+    ids: manifests.map(({ id }) => id),
+    manifest: async (id: string) => manifests.find((each) => each.id === id)!,
+    hadRecords: async ({ entry }: { entry: TopicEntry }, timeMs: number) => Number(entry.id) <= timeMs,
+    lacksBeginning: async () => false,
+  };
+  const { topics, whole, differences } = await choose(backups, names, atMs);
+  const texts = topics.map(
+    ({ entry, manifest, before }) => `${entry.name} ${before?.manifest.id ?? ''}>${manifest.id}`,
+  );
+  const flagged = differences.filter(({ needsFlag }) => needsFlag).map(({ kind, topic }) => `${topic} ${kind}`);
+  return [...texts, whole?.id ?? 'no access', ...flagged];
+}
+
+test('a topic comes from the newest backup that has it, and a whole restore leaves deleted topics out', async () => {
+  const lists = [[topic('a'), topic('gone')], [topic('a'), topic('b')], [topic('b')]];
+  assert.deepEqual(await chosen(lists, ['gone'], null), ['gone >b1', 'no access']);
+  assert.deepEqual(await chosen(lists, null, null), ['b >b3', 'b3']);
+  assert.deepEqual(await chosen(lists, null, null, 2), ['a >b2', 'b >b3', 'b2']);
+  await assert.rejects(chosen(lists, ['c'], null), /No backup has the topic c/);
+});
+
+test('a time takes the backups on both sides of it, and the topic that had the name then', async () => {
+  const lists = [
+    [topic('a'), topic('again', '1')],
+    [topic('a'), topic('again', '17'), topic('new', '18')],
+  ];
+  assert.deepEqual(await chosen(lists, null, 15), ['a b1>b2', 'again >b1', 'b1']);
+  assert.deepEqual(await chosen(lists, null, 19), ['a b1>b2', 'again >b2', 'new >b2', 'b1', 'again other-topic']);
+  assert.deepEqual(await chosen(lists, ['a'], 5), ['a >b1', 'no access']);
+  assert.deepEqual(await chosen(lists, ['a'], 25), ['a >b2', 'no access']);
+});
+
+test('a topic that was made again does not win by timestamps from before its creation', async () => {
+  assert.deepEqual(await chosen([[topic('a', '1')], [topic('a', '5')]], ['a'], 15), ['a >b1', 'no access']);
+});
+
+test('a name with * stands for the topics of that time, or for deleted ones if there are no others', async () => {
+  const lists = [
+    [topic('a1'), topic('a2'), topic('b1')],
+    [topic('a2'), topic('a3')],
+  ];
+  assert.deepEqual(await chosen(lists, ['a*', 'b*'], null), ['a2 >b2', 'a3 >b2', 'b1 >b1', 'no access']);
+  await assert.rejects(chosen(lists, ['c*'], null), /No backup has the topic c\*/);
+});
+
+test('the backup of a rebuilt cluster with the old id does not pass for that of the lost one', async () => {
+  const differences = async (topics: TopicEntry[], offsetsTopicId: string, leaderEpoch = 0) => {
+    const same = { clusterId: 'same', selection: null };
+    const manifests = [
+      {
+        ...same,
+        id: '0',
+        takenAtMs: 1,
+        topics: [topic('a', 'old', { sizeBytes: 900 })],
+        internalTopicIds: ['old offsets'],
+      },
+      { ...same, id: '1', takenAtMs: 2, topics, internalTopicIds: [offsetsTopicId] },
+    ] as unknown as Manifest[];
+    const place = { manifest: async (id: string) => manifests[Number(id)], partitions: async () => [{ leaderEpoch }] };
+    const whole = manifests[1]!;
+    const choice = {
+      whole,
+      topics: topics.map((entry) => ({ entry, manifest: whole, before: null })),
+      differences: [],
+    };
+    const found = await displacedBackup(place as unknown as BackupPlace, ['0', '1'], choice, null);
+    return found.map(({ needsFlag, text }) => `${needsFlag} ${text}`).join();
+  };
+  for (const topics of [[], [topic('a', 'new')]]) {
+    assert.match(await differences(topics, 'new offsets'), /^true Backup 1 .* built anew.*`--backup 0`/);
+  }
+  assert.equal(await differences([topic('a', 'new')], 'old offsets'), '', 'only the topic was created again');
+  assert.equal(await differences([topic('a', 'new')], 'new offsets', restoreEpochStep), '', 'it has been restored');
+  assert.equal(await differences([topic('a', 'new', { sizeBytes: 800 })], 'new offsets'), '', 'it has been refilled');
+});
+
+test('producer ids go on far above those of the backup, and above those of an earlier restore of it', () => {
+  const nowMs = Date.UTC(2026, 11, 24);
+  const [first, second] = [firstProducerId(5n, nowMs), firstProducerId(5n, nowMs + 1000)];
+  assert.ok(first > 1_000_000_000n && second >= first + 1_000_000n && second < 2n ** 53n);
+  assert.ok(firstProducerId(second, nowMs) >= second + 1_000_000_000n);
+});
+
+const segment = (startOffset: number, endOffset: number, epoch = 0): SegmentEntry => ({
+  ...{
+    segmentId: 'x',
+    startOffset,
+    endOffset,
+    sizeBytes: 100,
+    maxTimestampMs: 1,
+    hasAborts: false,
+    hasDelayMarks: false,
+  },
+  leaderEpochs: [{ epoch, startOffset }],
+  checksums: null,
+});
+
+const partition = (...segments: SegmentEntry[]): PartitionEntry => ({
+  ...{ partition: 0, leaderEpoch: 5, segments, openTransactions: [], base: { takenAtMs: 0, sizeBytes: 0 } },
+  startOffset: segments[0]!.startOffset,
+  endOffset: segments.at(-1)!.endOffset + 1,
+});
+
+const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffset }) => startOffset);
+
+test('between two backups, the earlier one gives what was deleted or compacted later', () => {
+  const before = partition(segment(0, 9), segment(10, 19));
+  const history = joined(before, partition(segment(15, 29), segment(30, 39)), 5);
+  assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
+  assert.deepEqual(starts(history.segments), [0, 10, 15, 30]);
+  assert.deepEqual(starts(borrowable(history, 40)), [0, 10], 'segments that overlap are copied');
+  assert.deepEqual(starts(joined(before, partition(segment(0, 14), segment(15, 29, 1)), 5).segments), [0, 15]);
+  const open = { ...before, openTransactions: [{ producerId: '1', producerEpoch: 0, firstOffset: 18 }] };
+  const acrossGap = (atMs: number) => starts(joined(open, partition(segment(30, 39)), atMs).segments);
+  assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
+});
+
+test('segments of a later backup are not borrowed if their indexes lack the epochs of the first ones', () => {
+  const [first, second, third] = [segment(0, 9), segment(10, 19, 1), segment(20, 29, 2)];
+  const borrowed = (...later: SegmentEntry[]) =>
+    starts(borrowable(joined(partition(first, second), partition(...later), 5), 30));
+  assert.deepEqual(borrowed(first, second, third), [0, 10, 20]);
+  assert.deepEqual(borrowed(second, third), [0, 10]);
+});
+
+test('only segments that are whole below the cut are borrowed', () => {
+  const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
+  assert.deepEqual(
+    [9, 10, 19, 20].map((end) => borrowable(history, end).length),
+    [0, 1, 1, 2],
+  );
+});
+
+test('a smaller cluster gets fewer replicas, and one without a tier none of its keys', () => {
+  const configs = {
+    'min.insync.replicas': '2',
+    'remote.storage.enable': 'true',
+    'local.retention.ms': '1',
+    'segment.ms': '9',
+  };
+  const small = fitted(topic('a', 'a', { configs }), 1, false);
+  assert.deepEqual([small.replicationFactor, small.notes.length], [1, 3]);
+  assert.deepEqual(Object.fromEntries(small.configs), { 'min.insync.replicas': '1', 'segment.ms': '9' });
+  const chosenFactor = fitted(topic('a', 'a', { replicationFactor: 1 }), 3, true, 3);
+  assert.deepEqual([chosenFactor.replicationFactor, chosenFactor.notes], [3, []]);
+  const same = fitted(topic('a', 'a', { configs }), 5, true);
+  assert.deepEqual([same.replicationFactor, Object.fromEntries(same.configs), same.notes], [3, configs, []]);
+});
+
+test('limits of retention are raised only if they would delete restored records', () => {
+  const hourMs = 3_600_000;
+  const raised = (policy: string, ageMs: number, sizeBytes: number) => {
+    const values = {
+      'cleanup.policy': policy,
+      'retention.ms': `${hourMs}`,
+      'retention.bytes': '100',
+      'segment.bytes': '50',
+    };
+    const found = threats(new Map(Object.entries(values)), { oldestMs: 1e12 - ageMs, sizeBytes }, 1e12);
+    return found.map(({ key, value }) => `${key}=${value}`);
+  };
+  assert.deepEqual(raised('delete', hourMs, 150), []);
+  assert.deepEqual(raised('compact,delete', 2 * hourMs, 151), [`retention.ms=${26 * hourMs}`, 'retention.bytes=251']);
+  assert.deepEqual(raised('compact', 2 * hourMs, 151), []);
+});
+
+test('the mark of a restore is read as it was written', () => {
+  const id = '20261225T211300123Z-1a2b3c';
+  const mark = { backupId: id, topic: 'a', atMs: 5, newestId: id, isAtOnce: true };
+  assert.deepEqual(readMark(markText(mark)), mark);
+  assert.equal(readMark('../x a end y copy'), null);
+});

@@ -350,6 +350,7 @@ export class ShardReplicas implements PartitionSource {
       // If a shard dies while it creates the new log, its successor must not expect the old records in it.
       metadata.runtime.setEnd(removed.row, 0, 0, 0);
       metadata.runtime.setStart(removed.row, 0, 0);
+      metadata.runtime.setRecoveryPoint(removed.row, 0);
       metadata.runtime.setCleanedOffset(removed.row, 0);
       metadata.runtime.setFuture(removed.row, noFutureLog);
       metadata.runtime.setUnusable(removed.row, false);
@@ -368,7 +369,9 @@ export class ShardReplicas implements PartitionSource {
       const retired: LogDone<string | null> = (error, renamed) => {
         if (directory !== undefined) Atomics.sub(directory.logs, 0, 1);
         this.retirement.retired(name, disk, error, renamed);
-        release();
+        // After a crash, the old log's checkpoint entries would be applied to a replica that was assigned back.
+        if (removed.topicDeleted) release();
+        else this.options.host.writeCheckpoints('all', release);
       };
       const retire = (): void => {
         if (partition?.hasLog === true) partition.log.retire(this.retirement.randomHex(), retired);

@@ -66,6 +66,26 @@ test('a directory that is removed while its broker is down is missed after the r
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
 });
 
+test('a replica that is reassigned away and back does not inherit the checkpoints of its old log', async () => {
+  const cluster = await asleep(3);
+  await cluster.nodes.get(2)!.writeCheckpoints();
+  const reassign = (replicas: number[]): void => {
+    cluster.controller.reassign(cluster.controller.topics[0]!, 0, replicas);
+    cluster.publish();
+  };
+  reassign([1, 3]);
+  await cluster.until(() => segmentsOn(cluster, 2).length === 0, 'the log is removed');
+  await cluster.run(20);
+  cluster.kill(2);
+  reassign([1, 2, 3]);
+  await cluster.restart(2);
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'the replica is in sync again');
+  assert.deepEqual(
+    cluster.logger.lines.filter(({ level }) => level === 'error'),
+    [],
+  );
+});
+
 test('the only replica stays offline after a loss, until a restart accepts it', async () => {
   const cluster = await asleep(1);
   for (const path of segmentsOn(cluster, 1).slice(-2)) await remove(cluster, path);

@@ -6,10 +6,14 @@ import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts'
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
+import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { ClientConnection } from '../../client/connection.ts';
 import { defaultSettings } from '../../client/settings.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
+import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
@@ -125,4 +129,40 @@ test('a node starts with one shard, and adds others for a busy one', { skip }, a
   });
   assert.ok(placement.shardsInUse >= 2 && placement.handoffs >= 1);
   assert.deepEqual([node.deaths(), node.fatal], [0, []]);
+});
+
+test('an ACL holds on a shard that was started after it, and during the handoff to that shard', { skip }, async (t) => {
+  const node = await EmbeddedNode.start(t, {
+    properties: {
+      'num.io.threads': `${shards}`,
+      'millrace.shards.min': '1',
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    },
+  });
+  const placement = node.node.placement!;
+  await node.inflict({ shard: 0, kind: 'load', load: 0 });
+  for (const topic of ['open', 'guarded']) await createTopic(node.port, topic, partitions.length);
+  await using connection = await open(node);
+  const resource = { resourceType: aclResource.Topic, resourceName: 'guarded', resourcePatternType: 3 };
+  const entry = { principal: 'User:other', host: '*', operation: aclOperation.Write, permissionType: 3 };
+  await connection.call(apiKey.CreateAcls, 3, { creations: [{ ...resource, ...entry }] });
+  const assertDenied = async (client: ClientConnection): Promise<void> => {
+    const message = produceMessage([{ topic: 'guarded', partition: 0, records: batchOf([Buffer.from('x')]) }]);
+    const response: ProduceResponse = await client.call(apiKey.Produce, versions.produce, message);
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, errorCode.TOPIC_AUTHORIZATION_FAILED);
+  };
+  await underLoad(node, 'open', async () => {
+    await node.inflict({ shard: 0, kind: 'load', load: 0.9 });
+    await until(async () => {
+      await assertDenied(connection);
+      return placement.handoffs > 0;
+    }, 'a partition is handed off');
+    await node.inflict({ shard: 0, kind: 'load', load: 0 });
+  });
+  const clients = await Promise.all(Array.from({ length: 4 * shards }, () => open(node)));
+  for (const client of clients) await assertDenied(client);
+  const connections = (await node.quietStats()).map((stats) => stats.connections);
+  for (const client of clients) await client[Symbol.asyncDispose]();
+  assert.ok(connections[1]! > 0, 'the added shard served some of these clients');
 });

@@ -71,13 +71,19 @@ function plainProperties(
     'advertised.listeners': listeners,
     'controller.listener.names': 'CONTROLLER',
     'log.dirs': directory,
-    'num.io.threads': '1',
+    // Every cluster has nodes with one shard and with two.
+    'num.io.threads': id % 2 === 0 ? '2' : '1',
     // Others may take long to start, where all do at once.
     'initial.broker.registration.timeout.ms': '600000',
     'offsets.topic.replication.factor': '1',
     ...(of === 'apache'
       ? {}
-      : { 'millrace.http.listeners': '', 'millrace.metrics.listener': '', 'millrace.shards.min': '8' }),
+      : {
+          'millrace.http.listeners': '',
+          'millrace.metrics.listener': '',
+          'millrace.shards.max': '8',
+          'millrace.shards.min': '8',
+        }),
   };
 }
 

@@ -3,20 +3,14 @@ import { limits } from '../base/limits.ts';
 import { Slices } from '../base/slices.ts';
 import type { Transport, TransportEvents } from '../base/transport.ts';
 import { FetchSessionCache } from '../broker/fetch-sessions.ts';
-import type { GroupQuestion } from '../broker/group-questions.ts';
-import type { PartitionQuestion } from '../broker/partition-questions.ts';
 import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { BrokerServices } from '../broker/services.ts';
-import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
-import type { CallQuestion } from '../broker/wake-calls.ts';
 import type { ConnectionAdmission, Connections } from '../connections/connections.ts';
 import type { MovedConnection } from '../connections/moved-connection.ts';
 import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
-import { configResourceType } from '../metadata/config/codes.ts';
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
-import type { ShareQuestion } from '../protocol/share-calls.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Sleeper } from '../ring/wait.ts';
@@ -28,22 +22,23 @@ import { activity, Pulse } from '../threads/pulse.ts';
 import { Turn } from '../threads/turn.ts';
 import { Waiters } from '../threads/waiters.ts';
 import { Forwarder } from './controller/forwarder.ts';
+import { type CoordinatorParts, createGroups, createShareState, createTransactions } from './coordinator-wiring.ts';
 import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
-import { countGroups, createGroupMachines, type GroupMachines } from './groups/group-machines.ts';
+import { countGroups, type GroupMachines } from './groups/group-machines.ts';
 import { ShardTopics } from './groups/shard-topics.ts';
-import type { BarrierQuestion } from './handoff/handoff-messages.ts';
 import { PlacedProduce } from './handoff/placed-produce.ts';
 import { ShardHandoffs } from './handoff/shard-handoffs.ts';
 import { LoopMeter } from './loop-meter.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
-import { answerCallQuestion, answerPartitionQuestion } from './partitions/partition-questions.ts';
+import { answerPartitionQuestion } from './partitions/partition-questions.ts';
 import { PartitionUpkeep } from './partitions/partition-upkeep.ts';
 import { Questions } from './partitions/questions.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
+import { questionHandler } from './question-handler.ts';
 import type { ShardTier } from './remote/shard-tier.ts';
 import { shardReplicas } from './replica-wiring.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
@@ -57,22 +52,9 @@ import { shardServices } from './shard-services.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 import { countStats, type ShardStats } from './shard-stats.ts';
 import { ShardShares } from './share/shard-shares.ts';
-import type { ShareStateQuestion } from './share-state/local-coordinators.ts';
-import { ShardShareState } from './share-state/shard-share-state.ts';
-import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
-import { ShardTransactions } from './transactions/shard-transactions.ts';
-import { ShardWatch, type WatchQuestion } from './watch/shard-watch.ts';
-
-/** What other threads ask this one. */
-type Question =
-  | PartitionQuestion
-  | CallQuestion
-  | GroupQuestion
-  | TransactionQuestion
-  | MarkerQuestion
-  | ShareStateQuestion
-  | ShareQuestion
-  | BarrierQuestion;
+import type { ShardShareState } from './share-state/shard-share-state.ts';
+import type { ShardTransactions } from './transactions/shard-transactions.ts';
+import { ShardWatch } from './watch/shard-watch.ts';
 
 /** One shard: connections, partitions, and its end of the rings, in the rhythm of its turns. */
 export class Shard {
@@ -152,9 +134,9 @@ export class Shard {
     this.tier = environment.tier?.({ replicas, config, slices, clock, logger, cluster: () => this.cluster });
     this.cleaner = this.createCleaner();
     this.groupTopics = new ShardTopics(this.metadata, () => this.cluster);
-    this.groups = this.createGroups();
-    this.transactions = this.createTransactions();
-    this.shareState = this.createShareState();
+    this.groups = createGroups(this.coordinatorParts());
+    this.transactions = createTransactions(this.coordinatorParts());
+    this.shareState = createShareState(this.coordinatorParts());
     this.deltas = new ShardDeltas(this, this.slices);
     const { memory } = start;
     const heapLimit = this.config.number('queued.max.request.bytes');
@@ -173,7 +155,7 @@ export class Shard {
     const { self } = memory.mesh;
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
-    this.questions = new Questions(this.mesh, (question, answer) => this.answer(question as Question, answer));
+    this.questions = new Questions(this.mesh, questionHandler(this, this.produceRouter, environment.sharedMs));
     this.forwarder = new Forwarder(this.mesh, start.shards);
     this.watch = new ShardWatch(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
@@ -326,7 +308,13 @@ export class Shard {
   private createReplicas(): ShardReplicas {
     const { start, environment, metadata, config, metrics, replication, checkpoints } = this;
     return shardReplicas({
-      ...{ start, environment, metadata, config, metrics, replication, checkpoints },
+      start,
+      environment,
+      metadata,
+      config,
+      metrics,
+      replication,
+      checkpoints,
       cluster: () => this.cluster,
       tier: () => this.tier?.reads,
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
@@ -344,17 +332,6 @@ export class Shard {
     return new LogCleaner({ replicas, config, clock, logger, random, jobs, slots, slices });
   }
 
-  private createGroups(): GroupMachines {
-    const { environment, groupTopics: topics, access } = this;
-    return createGroupMachines({
-      ...this.machinesOptions(),
-      ...{ environment, topics, authorizer: access.authorizer },
-      configsOf: (groupId) => this.resourceConfigs.ofType(configResourceType.group).get(groupId),
-      count: (event, times) => this.metrics.add(event, times),
-      shareState: () => this.shareState.client,
-    });
-  }
-
   private createShares(): ShardShares {
     const { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder } = this;
     const parts = { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder };
@@ -365,7 +342,11 @@ export class Shard {
   private createHandoffs(): ShardHandoffs {
     const { replicas, questions, transactions } = this;
     return new ShardHandoffs({
-      ...{ self: this.mesh.self, nodeId: this.start.nodeId, clock: this.environment.clock, replicas, questions },
+      self: this.mesh.self,
+      nodeId: this.start.nodeId,
+      clock: this.environment.clock,
+      replicas,
+      questions,
       isShared: (row) => this.shares.has(row),
       answerHere: (question, answer) =>
         question.kind === 'markers'
@@ -374,35 +355,9 @@ export class Shard {
     });
   }
 
-  private createShareState(): ShardShareState {
+  private coordinatorParts(): CoordinatorParts {
     const { start, environment, metrics } = this;
-    return new ShardShareState({
-      ...{ machines: this.machinesOptions(), start, environment, metrics, logIn: this.replication.logIn },
-      questions: () => this.questions,
-      forwarder: () => this.forwarder,
-      cluster: () => this.cluster,
-    });
-  }
-
-  private machinesOptions(): TopicMachinesOptions {
-    const { clock, clientLog: logger, checksum, compression } = this.environment;
-    const { replicas, config, start } = this;
-    return { replicas, config, nodeId: start.nodeId, clock, logger, checksum, compression };
-  }
-
-  private createTransactions(): ShardTransactions {
-    const { start, environment, metadata, groups, config } = this;
-    return new ShardTransactions({
-      machines: this.machinesOptions(),
-      start,
-      environment,
-      metadata,
-      listener: config.fixed.interBrokerListenerName,
-      logIn: this.replication.logIn,
-      groups,
-      questions: () => this.questions,
-      cluster: () => this.cluster,
-    });
+    return { shard: this, start, environment, metrics, forwarder: () => this.forwarder, cluster: () => this.cluster };
   }
 
   private createConnections(memory: ShardIngress, requestTurn: () => void): Connections {
@@ -417,8 +372,20 @@ export class Shard {
     const { start, environment, metadata, config, produce, fetch, fetchSessions } = this;
     const { metrics, questions, forwarder, resourceConfigs, credentials, access } = this;
     return shardServices({
-      ...{ shard: this.mesh.self, start, environment, metadata, config, produce, fetch, fetchSessions, metrics },
-      ...{ questions, forwarder, resourceConfigs, access, trafficSample: this.handoffs.sample },
+      shard: this.mesh.self,
+      start,
+      environment,
+      metadata,
+      config,
+      produce,
+      fetch,
+      fetchSessions,
+      metrics,
+      questions,
+      forwarder,
+      resourceConfigs,
+      access,
+      trafficSample: this.handoffs.sample,
       calls: this.transactions.calls,
       shareState: this.shareState.client,
       watch: this.watch,
@@ -470,18 +437,5 @@ export class Shard {
   begin({ cluster, imageOffset }: ShardDelta): void {
     // The epoch of the features in ApiVersions is the offset of the image that they are read from.
     this.cluster = cluster ?? { ...this.cluster, featuresEpoch: imageOffset };
-  }
-
-  private answer(question: Question | WatchQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
-    if (question.kind === 'watch') return this.watch.answer(question, answer);
-    if (question.kind === 'calls')
-      return answerCallQuestion(this.replicas, question, answer, this.environment.sharedMs);
-    if (question.kind === 'groups') return this.groups.ask(question, answer);
-    if (question.kind === 'share') return this.shares.answer(question, answer);
-    if (question.kind === 'shareState') return this.shareState.machines.ask(question, answer);
-    if (question.kind === 'transactions') return this.transactions.answer(question, answer);
-    if (question.kind === 'barrier') this.produceRouter.whenSent(() => answer(true));
-    else this.handoffs.questions.answer(question, answer);
-    return undefined;
   }
 }

@@ -1,0 +1,69 @@
+/** Creates a shard's group, transaction and share coordinators, which keep their state in internal topics. */
+import { configResourceType } from '../metadata/config/codes.ts';
+import type { ClusterView } from '../metadata/delta.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import type { Forwarder } from './controller/forwarder.ts';
+import { createGroupMachines, type GroupMachines } from './groups/group-machines.ts';
+import type { Shard } from './shard.ts';
+import type { ShardEnvironment, ShardStart } from './shard-start.ts';
+import { ShardShareState } from './share-state/shard-share-state.ts';
+import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
+import { ShardTransactions } from './transactions/shard-transactions.ts';
+
+export interface CoordinatorParts {
+  /** It is still being constructed, so the parts that it creates later are read through functions. */
+  readonly shard: Shard;
+  readonly start: ShardStart;
+  readonly environment: ShardEnvironment;
+  readonly metrics: Metrics;
+  readonly forwarder: () => Forwarder;
+  readonly cluster: () => ClusterView;
+}
+
+export function createGroups(parts: CoordinatorParts): GroupMachines {
+  const { shard, environment, metrics } = parts;
+  return createGroupMachines({
+    ...machinesOptions(parts),
+    environment,
+    topics: shard.groupTopics,
+    authorizer: shard.access.authorizer,
+    configsOf: (groupId) => shard.resourceConfigs.ofType(configResourceType.group).get(groupId),
+    count: (event, times) => metrics.add(event, times),
+    shareState: () => shard.shareState.client,
+  });
+}
+
+export function createTransactions(parts: CoordinatorParts): ShardTransactions {
+  const { shard, start, environment, cluster } = parts;
+  return new ShardTransactions({
+    machines: machinesOptions(parts),
+    start,
+    environment,
+    metadata: shard.metadata,
+    listener: shard.config.fixed.interBrokerListenerName,
+    logIn: shard.replication.logIn,
+    groups: shard.groups,
+    questions: () => shard.questions,
+    cluster,
+  });
+}
+
+export function createShareState(parts: CoordinatorParts): ShardShareState {
+  const { shard, start, environment, metrics, forwarder, cluster } = parts;
+  return new ShardShareState({
+    machines: machinesOptions(parts),
+    start,
+    environment,
+    metrics,
+    logIn: shard.replication.logIn,
+    questions: () => shard.questions,
+    forwarder,
+    cluster,
+  });
+}
+
+function machinesOptions({ shard, start, environment }: CoordinatorParts): TopicMachinesOptions {
+  const { clock, clientLog: logger, checksum, compression } = environment;
+  const { replicas, config } = shard;
+  return { replicas, config, nodeId: start.nodeId, clock, logger, checksum, compression };
+}

@@ -61,8 +61,17 @@ export function pagePlanOf(args: readonly string[], nowMs = Date.now()): PagePla
     args: [...args],
     allowPositionals: true,
     options: {
-      ...{ help: flag, list: flag, rest: flag, 'go-on': flag, 'no-peer': flag },
-      ...{ disk: text, rounds: text, seconds: text, warm: text, 'ballast-gb': text, results: text },
+      help: flag,
+      list: flag,
+      rest: flag,
+      'go-on': flag,
+      'no-peer': flag,
+      disk: text,
+      rounds: text,
+      seconds: text,
+      warm: text,
+      'ballast-gb': text,
+      results: text,
     },
   });
   if (values.help) return null;

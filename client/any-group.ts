@@ -74,7 +74,12 @@ export function streamsMembers(group: DescribedGroup): AnyMember[] {
     tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => `${subtopologyId}_${partition}`));
   return group.members.map(
     ({ memberId, instanceId, clientId, clientHost, memberEpoch, assignment, targetAssignment }) => ({
-      ...{ memberId, instanceId, clientId, clientHost, epoch: memberEpoch, isUpgraded: null },
+      memberId,
+      instanceId,
+      clientId,
+      clientHost,
+      epoch: memberEpoch,
+      isUpgraded: null,
       assignment: partitionsOfTasks(group, assignment.activeTasks),
       targetAssignment: partitionsOfTasks(group, targetAssignment.activeTasks),
       tasks: {

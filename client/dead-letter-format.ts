@@ -100,7 +100,15 @@ function letterOf(record: ReadRecord): StoredLetter {
     source === null && retryPlace === null ? [partition, offset] : [group, source, retryPlace],
   );
   return {
-    ...{ topic, partition, offset, timestampMs, ...content, source, group, retryTopic, origin },
+    topic,
+    partition,
+    offset,
+    timestampMs,
+    ...content,
+    source,
+    group,
+    retryTopic,
+    origin,
     deliveryCount: numberOf(text(deadLetterHeader.deliveryCount)),
     message: text(deadLetterHeader.message),
     retrySource: placeOf(retryTopic, retryPartition, retryOffset),

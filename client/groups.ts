@@ -81,11 +81,21 @@ async function describeClassicGroup(
     );
   }
   return {
-    ...{ group, state, assignor, coordinator, epoch: null, targetEpoch: null },
+    group,
+    state,
+    assignor,
+    coordinator,
+    epoch: null,
+    targetEpoch: null,
     members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberAssignment }) => ({
-      ...{ memberId, instanceId: groupInstanceId, clientId, clientHost },
+      memberId,
+      instanceId: groupInstanceId,
+      clientId,
+      clientHost,
       assignment: assignedPartitions(memberAssignment),
-      ...{ epoch: null, targetAssignment: [], isUpgraded: null },
+      epoch: null,
+      targetAssignment: [],
+      isUpgraded: null,
     })),
   };
 }

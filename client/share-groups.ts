@@ -17,8 +17,14 @@ export async function describeShareGroup(client: Client, group: string): Promise
   refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
   const { groupState: state, assignorName: assignor, groupEpoch: epoch, assignmentEpoch: targetEpoch } = found!;
   const members = found!.members.map(({ memberId, clientId, clientHost, memberEpoch, assignment }) => ({
-    ...{ memberId, clientId, clientHost, epoch: memberEpoch, assignment: partitionsOf(assignment) },
-    ...{ instanceId: null, targetAssignment: [], isUpgraded: null },
+    memberId,
+    clientId,
+    clientHost,
+    epoch: memberEpoch,
+    assignment: partitionsOf(assignment),
+    instanceId: null,
+    targetAssignment: [],
+    isUpgraded: null,
   }));
   return { group, state, assignor, coordinator, epoch, targetEpoch, members };
 }

@@ -98,8 +98,17 @@ function queueOf(
   const { lockedCount: locked, pausedCount: paused, deadLetterCount: dying, deliveries, members } = progress;
   const waiting = progress.waitingCount + Math.max(0, endOffset - progress.endOffset);
   return {
-    ...{ topic, partition, startOffset: progress.startOffset, lag: waiting + locked + paused + dying },
-    ...{ waiting, locked, paused, dying, deliveries, members, problem: progress.deadLetterProblem },
+    topic,
+    partition,
+    startOffset: progress.startOffset,
+    lag: waiting + locked + paused + dying,
+    waiting,
+    locked,
+    paused,
+    dying,
+    deliveries,
+    members,
+    problem: progress.deadLetterProblem,
   };
 }
 

@@ -69,7 +69,10 @@ async function beat(client: WireClient, topic: Topic, groupId: string, member: M
     consumerGroupHeartbeat.key,
     consumerGroupHeartbeat.version,
     {
-      ...{ groupId, memberId, memberEpoch: epoch, topicPartitions: owned },
+      groupId,
+      memberId,
+      memberEpoch: epoch,
+      topicPartitions: owned,
       ...(epoch === 0 ? { rebalanceTimeoutMs: 300_000, subscribedTopicNames: [topic.name] } : {}),
     },
   );

@@ -152,7 +152,10 @@ async function specOf(producer: Producer, index: number, topic: Topic, load: Tra
   }
   const endFrame = (producerEpoch: number) =>
     encodeFrame(endTransaction.key, endTransaction.version, transactionalId, {
-      ...{ transactionalId, producerId, producerEpoch, committed: true },
+      transactionalId,
+      producerId,
+      producerEpoch,
+      committed: true,
     });
   const end = await endFrame(0);
   const endEpochAt = whereTheyDiffer(end, await endFrame(1));

@@ -84,7 +84,10 @@ export class ShareConsumer implements AsyncDisposable {
       failed: (error) => this.fail(error),
     });
     this.owner = {
-      ...{ groupId: group, memberId: this.member.id, settings, requestTimeoutMs: cluster.settings.requestTimeoutMs },
+      groupId: group,
+      memberId: this.member.id,
+      settings,
+      requestTimeoutMs: cluster.settings.requestTimeoutMs,
       connect: async (node) => this.connections.to(await cluster.addressOf(node)),
       hasWork: () => this.planSend(),
       received: (records, lock) => {

@@ -154,8 +154,15 @@ export class ShareSession {
     const named = [...wanted].flatMap(([key, each]) => (sent.has(key) || !this.partitions.has(key) ? [each] : []));
     const forgotten = [...this.partitions].flatMap(([key, each]) => (wanted.has(key) ? [] : [each]));
     const request = {
-      ...{ groupId, memberId, shareSessionEpoch: this.epoch, maxWaitMs, minBytes, maxBytes },
-      ...{ maxRecords, batchSize: maxRecords, shareAcquireMode: acquireModes[acquireMode] },
+      groupId,
+      memberId,
+      shareSessionEpoch: this.epoch,
+      maxWaitMs,
+      minBytes,
+      maxBytes,
+      maxRecords,
+      batchSize: maxRecords,
+      shareAcquireMode: acquireModes[acquireMode],
       topics: topicsOf(named, sent),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
     };

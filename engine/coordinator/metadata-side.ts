@@ -291,7 +291,14 @@ export class MetadataSide {
     const { ControllerSockets: Sockets } = await import('./controller-sockets.ts');
     const effective = resolveBroker(config, noDynamicConfigs);
     const services = {
-      ...{ nodeId: config.nodeId, clusterId, controller, log, quorum, image, config, logger },
+      nodeId: config.nodeId,
+      clusterId,
+      controller,
+      log,
+      quorum,
+      image,
+      config,
+      logger,
       authorizer: this.authorizer,
       ...authentication({
         clock: systemClock,

@@ -94,7 +94,11 @@ export class ShardThreads {
     });
     this.handoffs = new Handoffs({ ...options, send: (shard, command) => this.pool.send(shard, command) });
     this.scaler = new ShardScaler({
-      ...{ placement, maxShards: shards, clock: systemClock, logger: options.node.logger, handoffs: this.handoffs },
+      placement,
+      maxShards: shards,
+      clock: systemClock,
+      logger: options.node.logger,
+      handoffs: this.handoffs,
       loadOf: (shard) => failures.watch.loadOf(shard),
       startShard: (shard) => this.pool.start(shard),
       sampleTraffic: (shard) => {

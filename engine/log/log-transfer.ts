@@ -99,7 +99,10 @@ function exportSegment(segment: Segment, isActive: boolean): SegmentData {
   const { baseOffset, createdMs, file, indexes } = segment;
   const areNeeded = indexes !== null && (isActive || !segment.isFlushed || hasTail(indexes));
   return {
-    ...{ baseOffset, createdMs, path: file.path, fields: pick(segment, segmentFields) },
+    baseOffset,
+    createdMs,
+    path: file.path,
+    fields: pick(segment, segmentFields),
     indexes: areNeeded
       ? {
           offsets: indexes.offsets.table.export(),

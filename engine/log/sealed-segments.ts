@@ -112,7 +112,10 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
       const { baseOffset, sizeBytes, indexes } = segment;
       if (error !== null || indexes === null) return done(error, null);
       return done(null, {
-        ...{ baseOffset, nextOffset, sizeBytes, producerSnapshot },
+        baseOffset,
+        nextOffset,
+        sizeBytes,
+        producerSnapshot,
         root: state.disk.root,
         path: segment.path(fileSuffix.log),
         maxTimestampMs: largestTimestampMs(segment),

@@ -154,7 +154,14 @@ export class Copier {
     if (epochs.length === 0) throw new Error(`the records of ${sealed.path} have no leader epoch`);
     const { topic, topicId, partition } = view.term;
     const segment: RemoteSegment = {
-      ...{ topic, topicId, partition, startOffset, endOffset, sizeBytes, maxTimestampMs, epochs },
+      topic,
+      topicId,
+      partition,
+      startOffset,
+      endOffset,
+      sizeBytes,
+      maxTimestampMs,
+      epochs,
       segmentId: markedSegmentId(randomUuid(random), view.clusterId, view.term.leaderEpoch),
       isTransactionIndexEmpty: sealed.transactionIndex === null,
       customMetadata: null,

@@ -122,7 +122,12 @@ function changeOf(record: changeRecord.RemoteLogSegmentMetadataUpdateRecord) {
     throw new ProtocolError('out-of-range', `no state of a segment has the number ${state}`);
   }
   return {
-    ...{ topic, topicId, partition, segmentId, state: state as SegmentState, brokerId: record.brokerId },
+    topic,
+    topicId,
+    partition,
+    segmentId,
+    state: state as SegmentState,
+    brokerId: record.brokerId,
     // A copy, so that the catalogue does not keep the whole answer of a fetch.
     customMetadata: record.customMetadata === null ? null : new Uint8Array(record.customMetadata),
     eventTimestampMs: Number(record.eventTimestampMs),

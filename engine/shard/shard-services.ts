@@ -111,7 +111,10 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     patterns: environment.patterns ?? noPatterns,
     checkStores: environment.checkStores,
     ...authentication({
-      ...{ clock: environment.clock, logger, digests: environment.digests, tokenChecker: environment.tokenChecker },
+      clock: environment.clock,
+      logger,
+      digests: environment.digests,
+      tokenChecker: environment.tokenChecker,
       credentials: parts.credentials,
       config: () => config.effective,
       count: (result) => parts.metrics.add(result, 1),

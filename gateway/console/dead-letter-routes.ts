@@ -105,10 +105,17 @@ function summaryOf(letter: DeadLetter): object {
   const { partition, offset, timestampMs, source, deliveryCount, replayedMs } = letter;
   const cut = (text: string | null) => text?.slice(0, mostCharacters) ?? null;
   return {
-    ...{ partition, offset, timestampMs, deliveryCount, replayedMs },
+    partition,
+    offset,
+    timestampMs,
+    deliveryCount,
+    replayedMs,
     source: source && { ...source, topic: cut(source.topic) },
-    ...{ group: cut(letter.group), message: cut(letter.message), retryTopic: cut(letter.retryTopic) },
-    ...{ target: cut(letter.target), refusal: cut(letter.refusal) },
+    group: cut(letter.group),
+    message: cut(letter.message),
+    retryTopic: cut(letter.retryTopic),
+    target: cut(letter.target),
+    refusal: cut(letter.refusal),
   };
 }
 

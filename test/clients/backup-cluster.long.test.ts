@@ -84,9 +84,12 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   const bucket = await server.newBucket();
   const properties = {
     ...server.brokerProperties(bucket),
-    ...{ 'rsm.config.key.prefix': 'tier/', 'rsm.config.compression.enabled': 'true' },
-    ...{ 'remote.log.storage.system.enable': 'true', 'remote.log.manager.task.interval.ms': '100' },
-    ...{ 'log.retention.check.interval.ms': '200', 'log.initial.task.delay.ms': '100' },
+    'rsm.config.key.prefix': 'tier/',
+    'rsm.config.compression.enabled': 'true',
+    'remote.log.storage.system.enable': 'true',
+    'remote.log.manager.task.interval.ms': '100',
+    'log.retention.check.interval.ms': '200',
+    'log.initial.task.delay.ms': '100',
     'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
     'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
   };

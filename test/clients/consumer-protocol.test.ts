@@ -167,8 +167,13 @@ test('a regular expression does not match topics that the client may not see', a
   await using own = await connect({ bootstrap: guarded.bootstrap });
   for (const name of ['seen-topic', 'secret-topic']) await own.admin.createTopic({ name, partitions: 2 });
   const rule = {
-    ...{ resourceType: aclResource.Topic, resourceName: 'secret', resourcePatternType: aclPattern.prefixed },
-    ...{ principal: 'User:ANONYMOUS', host: '*', operation: aclOperation.Describe, permissionType: aclPermission.deny },
+    resourceType: aclResource.Topic,
+    resourceName: 'secret',
+    resourcePatternType: aclPattern.prefixed,
+    principal: 'User:ANONYMOUS',
+    host: '*',
+    operation: aclOperation.Describe,
+    permissionType: aclPermission.deny,
   };
   const { results } = await own.call(apiKey.CreateAcls, { creations: [rule] });
   assert.equal(results[0]!.errorCode, 0);

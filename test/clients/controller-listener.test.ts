@@ -120,7 +120,11 @@ test("the controller's listener closes what sends an API, a version or bytes tha
 async function registerBroker(brokerId: number, clusterId: string): Promise<bigint> {
   const directoryId = 'c3RyYW5nZXItZGlyLTAwMQ';
   const answer = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
-    ...{ brokerId, clusterId, incarnationId: directoryId, logDirs: [directoryId], features: supportedFeatures },
+    brokerId,
+    clusterId,
+    incarnationId: directoryId,
+    logDirs: [directoryId],
+    features: supportedFeatures,
     listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 1 }],
   });
   assert.equal(answer.errorCode, errorCode.NONE);

@@ -221,9 +221,19 @@ test('a record that fails comes back after each pause, waits for its dead-letter
   const [{ time, ...letter }] = await rowsOf('show', 'dlq.billing', '0:0');
   assert.ok(Date.parse(time) > 0);
   assert.deepEqual(letter, {
-    ...{ letter: '0:0', group: 'billing', source: 'orders 0:1', deliveries: 3, replayed: null, message: 'no 3' },
-    ...{ retryTopic: 'billing.retry', record: 'in the letter', key: 'k', value: 'broken', headers: ['trace=7'] },
-    ...{ target: 'billing.retry', refusal: null },
+    letter: '0:0',
+    group: 'billing',
+    source: 'orders 0:1',
+    deliveries: 3,
+    replayed: null,
+    message: 'no 3',
+    retryTopic: 'billing.retry',
+    record: 'in the letter',
+    key: 'k',
+    value: 'broken',
+    headers: ['trace=7'],
+    target: 'billing.retry',
+    refusal: null,
   });
 
   assert.equal((await rowsOf('replay', 'dlq.billing', '--all'))[0].replayed, 1);

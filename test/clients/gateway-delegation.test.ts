@@ -261,12 +261,10 @@ test('console pages leave out what is denied, and say so', async (t) => {
     cluster: { bootstrap: `127.0.0.1:${brokersPort}`, logIn: logInWith('PLAIN', basic('admin')) },
     callers: { bootstrap: `127.0.0.1:${peoplePort}`, mechanisms: ['SCRAM-SHA-512'] },
     listeners: [{ host: '127.0.0.1', port: 0 }],
-    ...{
-      schemas: { name: '_schemas', replicationFactor: 1 },
-      version: '',
-      logger: new MemoryLogger(),
-      historyEveryMs: 50,
-    },
+    schemas: { name: '_schemas', replicationFactor: 1 },
+    version: '',
+    logger: new MemoryLogger(),
+    historyEveryMs: 50,
   });
   t.after(() => gateway[Symbol.asyncDispose]());
   const historyOf = (topic: string) => get(`topics/${topic}/history`, { port: gateway.ports[0]! });

@@ -38,7 +38,9 @@ test('nodes of both programs log in with every mechanism, and continue after the
     }),
   };
   const member = (id: number, of: Member['of'], mechanism: string): Member => ({
-    ...{ id, of, roles: 'broker,controller' },
+    id,
+    of,
+    roles: 'broker,controller',
     properties: {
       ...properties,
       ...(of === 'apache' ? ofApache : {}),

@@ -95,7 +95,8 @@ suite('SASL', () => {
     secure = `localhost:${securePort}`;
     const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort},SECURE://127.0.0.1:${securePort}`;
     const properties = {
-      ...{ listeners, 'advertised.listeners': listeners.replace(`SECURE://127.0.0.1`, 'SECURE://localhost') },
+      listeners,
+      'advertised.listeners': listeners.replace(`SECURE://127.0.0.1`, 'SECURE://localhost'),
       ...saslNode(oauth),
       ...certificates.properties(certificates.keyStore('node', ['localhost'])),
       'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,SECURE:SASL_SSL',

@@ -198,7 +198,9 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
       repartitionSourceTopics: [...repartitionSourceTopics.keys()],
     };
     return {
-      ...{ subtopologyId: String(index), sourceTopics, repartitionSourceTopics },
+      subtopologyId: String(index),
+      sourceTopics,
+      repartitionSourceTopics,
       repartitionSinkTopics: index + 1 < count ? [between(index + 1)] : [],
       stateChangelogTopics: random.oneIn(2) ? [{ name: `${groupId}-c${index}`, topicConfigs }] : [],
       copartitionGroups: random.oneIn(2) ? [joined] : [],
@@ -272,7 +274,9 @@ export class StreamsCourse {
     const thread = new StreamsThread(
       { groupId, memberId, instanceId },
       {
-        ...{ topology, processId, rackId: random.oneIn(4) ? 'r' : null },
+        topology,
+        processId,
+        rackId: random.oneIn(4) ? 'r' : null,
         userEndpoint: processId === 'O' ? null : { host: processId, port: 80 + random.below(2) },
         clientTags: random.oneIn(4) ? [{ key: 'zone', value: 'z' }] : [],
       },

@@ -17,7 +17,9 @@ export interface OverviewRow {
 }
 
 const row = (label: string, workload: string, figure: string, more: Partial<OverviewRow> = {}): OverviewRow => ({
-  ...{ label, workload, figure },
+  label,
+  workload,
+  figure,
   ...more,
 });
 const codec = (name: string): OverviewRow =>

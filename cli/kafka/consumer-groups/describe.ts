@@ -90,7 +90,9 @@ async function offsetRows(client: Client, { group, members }: GroupDescription):
     const end = ends[index]!;
     const own: GroupOffset | undefined = committed.get(partitionName({ topic, partition }));
     return {
-      ...{ topic, partition, member },
+      topic,
+      partition,
+      member,
       leaderEpoch: own?.leaderEpoch ?? null,
       offset: own?.offset ?? null,
       logEnd: isError(end) ? null : end.offset,

@@ -80,7 +80,8 @@ export function parseLatencyOptions(parameters: readonly string[], say: (line: s
   return {
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
     topic: parsed.value('topic')!,
-    ...{ recordCount, acks },
+    recordCount,
+    acks,
     valueBytes: size(parsed, 'record-size'),
     keyBytes: size(parsed, 'record-key-size'),
     headerKeyBytes: size(parsed, 'record-header-key-size'),

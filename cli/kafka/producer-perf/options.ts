@@ -126,7 +126,9 @@ export function parsePerfOptions(parameters: readonly string[], say: (line: stri
     producer: { bufferBytes, ...producerSettings(settings) },
     recordCount,
     throughput: throughput < 0 ? Number.POSITIVE_INFINITY : throughput,
-    ...{ warmupCount, intervalMs, key },
+    warmupCount,
+    intervalMs,
+    key,
     showsMetrics: given.has('print-metrics'),
     payload: payloadsOf(given, recordCount, say),
   };

@@ -60,10 +60,15 @@ export function list(id: string | undefined, flags: PlaceFlags, context: Context
       const own = pins.filter(([, pin]) => pin.backupId === id).map(([name]) => name);
       const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
       rows[index] = {
-        ...{ id, time: new Date(takenAtMs).toISOString(), cluster: clusterId, selection, topics: topics.length },
+        id,
+        time: new Date(takenAtMs).toISOString(),
+        cluster: clusterId,
+        selection,
+        topics: topics.length,
         ...sizeCell('size', sizeBytes, flags),
         ...sizeCell('added', addedBytes, flags),
-        ...{ warnings: warnings.length, pins: own.length === 0 ? null : own },
+        warnings: warnings.length,
+        pins: own.length === 0 ? null : own,
       };
     });
     context.print(rows.flat(), flags.format);
@@ -73,7 +78,11 @@ export function list(id: string | undefined, flags: PlaceFlags, context: Context
 async function listTopics(place: BackupPlace, id: string, flags: PlaceFlags, context: Context): Promise<void> {
   const { topics, warnings } = await place.manifest(id);
   const rows = topics.map(({ name, id, partitionCount, replicationFactor, segmentCount, sizeBytes }) => ({
-    ...{ topic: name, id, partitions: partitionCount, replicationFactor, segments: segmentCount },
+    topic: name,
+    id,
+    partitions: partitionCount,
+    replicationFactor,
+    segments: segmentCount,
     ...sizeCell('size', sizeBytes, flags),
   }));
   context.print(rows, flags.format);

@@ -21,7 +21,9 @@ async function memberRows(client: Client, name: string): Promise<Row[]> {
   const { type, members } = await describeAnyGroup(client, name);
   const locks = type === 'share' ? locksByMember(await shareQueues(client, name)) : undefined;
   return members.map(({ memberId, clientId, clientHost, assignment, tasks }) => ({
-    ...{ member: memberId, client: clientId, host: clientHost },
+    member: memberId,
+    client: clientId,
+    host: clientHost,
     ...(locks !== undefined && { locked: locks && (locks.get(memberId) ?? 0) }),
     ...tasks,
     reads: assignment.map(partitionName),
@@ -36,7 +38,14 @@ export async function printQueues(
 ): Promise<void> {
   const queues = await shareQueues(client, name);
   const rows = queues.map(({ topic, partition, startOffset, lag, waiting, locked, paused, dying, deliveries }) => ({
-    ...{ topic, partition, start: startOffset, lag, waiting, locked, paused, toDeadLetters: dying },
+    topic,
+    partition,
+    start: startOffset,
+    lag,
+    waiting,
+    locked,
+    paused,
+    toDeadLetters: dying,
     mostDeliveries:
       locked === null
         ? null

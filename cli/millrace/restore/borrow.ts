@@ -136,7 +136,11 @@ export async function tryReading(client: Client, { topics }: RestorePlan): Promi
 
 function described({ startOffset, endOffset, maxTimestampMs, sizeBytes, leaderEpochs, hasAborts }: SegmentEntry) {
   return {
-    ...{ startOffset, endOffset, maxTimestampMs, sizeBytes, epochs: leaderEpochs },
+    startOffset,
+    endOffset,
+    maxTimestampMs,
+    sizeBytes,
+    epochs: leaderEpochs,
     segmentId: randomUuid(random),
     isTransactionIndexEmpty: !hasAborts,
     state: segmentState.copyFinished,

@@ -33,7 +33,10 @@ export function decideStep(step: StateStep, state: ShareState | undefined, facts
       const { stateEpoch, startOffset } = step;
       const value = {
         snapshotEpoch: (state?.value.snapshotEpoch ?? -1) + 1,
-        ...{ stateEpoch, leaderEpoch: 0, startOffset, stateBatches: [] },
+        stateEpoch,
+        leaderEpoch: 0,
+        startOffset,
+        stateBatches: [],
         deliveryCompleteCount: startOffset === -1 ? -1 : 0,
         ...timesOf(facts),
       };

@@ -63,7 +63,14 @@ function describeMember(group: StreamsGroup, member: StreamsMember): Init<Member
   const { id, instanceId, rackId, clientId, clientHost, topologyEpoch, processId } = member;
   const { offsets, endOffsets } = group.reportOf(id);
   return {
-    ...{ memberId: id, memberEpoch: member.epoch, instanceId, rackId, clientId, clientHost, topologyEpoch, processId },
+    memberId: id,
+    memberEpoch: member.epoch,
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
+    topologyEpoch,
+    processId,
     userEndpoint: member.endpoint,
     clientTags: pairsOf(member.tags),
     taskOffsets: listOffsets(offsets),

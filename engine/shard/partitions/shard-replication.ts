@@ -123,7 +123,11 @@ export class ShardReplication {
       cluster,
     };
     this.fetchers = new ReplicaFetchers({
-      ...{ ...route, logger, checksum, brokerEpoch, settings },
+      ...route,
+      logger,
+      checksum,
+      brokerEpoch,
+      settings,
       quota: followerQuota,
       fetchersPerLeader: () =>
         Math.max(

@@ -171,7 +171,10 @@ export class ShardTier {
       const { epochs, logEndOffset, logStartOffset, localLogStartOffset } = partition.log;
       const { retentionMs, retentionBytes, cleanupDelete, isCopyDisabled } = partition.logConfig;
       return reply(null, {
-        ...{ epochs: [...epochs], logEndOffset, logStartOffset, localLogStartOffset },
+        epochs: [...epochs],
+        logEndOffset,
+        logStartOffset,
+        localLogStartOffset,
         term: { ...name, leaderEpoch: partition.leaderEpoch },
         clusterId: this.parts.cluster().clusterId,
         isLeader: partition.role === 'leader',

@@ -94,7 +94,9 @@ function resultOf(answered: Answered): StateResult {
   const { stateEpoch = 0, leaderEpoch = 0, deliveryCompleteCount = -1, startOffset = 0n, stateBatches = [] } = answered;
   return {
     ...stateResult(answered.errorCode, answered.errorCode === 0 ? null : answered.errorMessage),
-    ...{ stateEpoch, leaderEpoch, deliveryCompleteCount },
+    stateEpoch,
+    leaderEpoch,
+    deliveryCompleteCount,
     startOffset: offsetOf(startOffset),
     stateBatches: batchesFromWire(stateBatches),
   };

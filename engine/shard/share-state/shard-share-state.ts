@@ -50,11 +50,14 @@ export class ShardShareState {
     this.calls = calls;
     this.machines = this.createMachines();
     const local = new LocalCoordinators({
-      ...{ nodeId, metadata: machines.replicas.metadata },
+      nodeId,
+      metadata: machines.replicas.metadata,
       ask: (owner, question, answered) => questions().ask(owner, question, answered),
     });
     this.client = new StateClient({
-      ...{ nodeId, clock, defer },
+      nodeId,
+      clock,
+      defer,
       coordinatorOf: (key) => local.coordinatorOf(key),
       exists: ({ topicId, partition }) => partition >= 0 && partition < this.partitionCount(topicId),
       createTopic: () => this.createTopic(),

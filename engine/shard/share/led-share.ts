@@ -239,7 +239,12 @@ export class LedShare implements FetchSource {
     if (first.startOffset < 0) records.hasChanges = true;
     const resume = (): void => this.work();
     const state = new StoredState({
-      ...{ client: host.states, clock, key, first, records, written: resume },
+      client: host.states,
+      clock,
+      key,
+      first,
+      records,
+      written: resume,
       leaderEpoch: () => this.leaderEpoch,
       refused: (outcome) => this.refused(outcome),
     });

@@ -63,7 +63,12 @@ export class ShardShares {
     this.calls = brokerCalls(options);
     this.deadLetters = deadLetterWriter(options, this.calls);
     this.host = {
-      ...{ clock, logger, compression, states, aheads: new ReadAheads(), deadLetters: this.deadLetters },
+      clock,
+      logger,
+      compression,
+      states,
+      aheads: new ReadAheads(),
+      deadLetters: this.deadLetters,
       settingsOf: (groupId) => settings.of(groupId),
       countAcknowledged: (type, count) => {
         const counter = acknowledgementCounters[type];
@@ -220,7 +225,13 @@ function deadLetterWriter(options: ShardSharesOptions, calls: BrokerCalls | unde
   const { clock, checksum, compression, decodeOverrides } = environment;
   const { metadata } = replicas;
   return new DeadLetterWriter({
-    ...{ nodeId: start.nodeId, clock, checksum, metadata, config, produce, calls },
+    nodeId: start.nodeId,
+    clock,
+    checksum,
+    metadata,
+    config,
+    produce,
+    calls,
     compression,
     logger: environment.clientLog,
     overridesOf: (topicRow) => decodeOverrides(metadata.topics.configOf(topicRow)),

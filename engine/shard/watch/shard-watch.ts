@@ -181,7 +181,11 @@ export class ShardWatch implements WatchServices {
     const { clock, random, checksum, compression, clientPushed: pushed } = this.environment;
     if (pushed === undefined || !config.fixed.values.boolean('millrace.metrics.clients.enable')) return undefined;
     return new ClientTelemetry({
-      ...{ clock, random, checksum, compression, pushed },
+      clock,
+      random,
+      checksum,
+      compression,
+      pushed,
       mostBytes: config.number('telemetry.max.bytes'),
       bytesPerSecond: pushedBytesPerSecond / this.shard.metadata.placement.homeShards,
       subscriptions: () => resourceConfigs.ofType(configResourceType.clientMetrics).values(),

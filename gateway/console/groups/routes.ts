@@ -114,7 +114,15 @@ async function shareDetails(
     return { topic, partition, offset, end: null, behind, member: null };
   });
   return {
-    ...{ name, type, state, assignor, behind: totalBehind(lags), lags, rebalances: [], queues, deadLetterTopic },
+    name,
+    type,
+    state,
+    assignor,
+    behind: totalBehind(lags),
+    lags,
+    rebalances: [],
+    queues,
+    deadLetterTopic,
     members: members.map((each) => ({ ...each, locked: locks && (locks.get(each.memberId) ?? 0) })),
   };
 }

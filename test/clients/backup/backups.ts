@@ -62,8 +62,13 @@ export class Backups {
   /** Also verifies it. */
   async create(options: Partial<CreateOptions> = {}): Promise<Manifest> {
     const { manifest } = await createBackup(this.client, this.place, {
-      ...{ topics: this.topics, isFull: false, segmentBytes: 20_000, parallel: 1, tier: null },
-      ...{ bytesPerSecond: Number.POSITIVE_INFINITY, signal: new AbortController().signal },
+      topics: this.topics,
+      isFull: false,
+      segmentBytes: 20_000,
+      parallel: 1,
+      tier: null,
+      bytesPerSecond: Number.POSITIVE_INFINITY,
+      signal: new AbortController().signal,
       note: (text) => this.notes.push(text),
       progress: () => {},
       ...options,

@@ -108,7 +108,11 @@ class LogLife {
     const timestampMs = 1_000_000 + this.#random.below(1000);
     const bytes = testBatch({
       ...(producer < 0 ? {} : identity),
-      ...{ baseOffset, partitionLeaderEpoch: this.#epoch, count, timestampMs, valueBytes: this.#random.below(150) },
+      baseOffset,
+      partitionLeaderEpoch: this.#epoch,
+      count,
+      timestampMs,
+      valueBytes: this.#random.below(150),
     });
     log.stage(bytes, 0, bytes.length);
     this.appended.push({ bytes: Uint8Array.from(bytes), baseOffset, endOffset: baseOffset + count });

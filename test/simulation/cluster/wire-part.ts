@@ -137,7 +137,14 @@ export class WirePart {
     const config = parseBrokerConfig(serverProperties);
     return new ControllerListener({
       services: {
-        ...{ nodeId, clusterId, controller, log: driver, quorum: services, image, config, logger },
+        nodeId,
+        clusterId,
+        controller,
+        log: driver,
+        quorum: services,
+        image,
+        config,
+        logger,
         ...testAuthentication(config, clock, logger),
       },
       clock,

@@ -57,10 +57,16 @@ export async function simulateSoak(options: DayOptions): Promise<Course> {
 function setupOf(world: World, { beatMs, properties }: DayOptions): Setup {
   return {
     ...drawSetup(world.chance(), true),
-    ...{ voters: nodeIds, firstVoters: nodeIds, observers: [], controllersOnly: [], changeVotersEveryMs: 0 },
+    voters: nodeIds,
+    firstVoters: nodeIds,
+    observers: [],
+    controllersOnly: [],
+    changeVotersEveryMs: 0,
     network: { minDelayMs: 0.1, spreadDelayMs: 1, joinsWrites: true },
     disk: { operationMs: 0.1, syncMs: 0.5, replicaMs: 0 },
-    ...{ segmentBytes: metadataBytes / 5, snapshotEveryBytes: metadataBytes, retentionBytes: metadataBytes },
+    segmentBytes: metadataBytes / 5,
+    snapshotEveryBytes: metadataBytes,
+    retentionBytes: metadataBytes,
     fetchMaxBytes: 1 << 20,
     // Idle fetches would be most of the events.
     properties: new Map(

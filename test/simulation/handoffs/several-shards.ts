@@ -207,7 +207,9 @@ export class SeveralShards implements ShardThreads {
     const defer = (run: () => void): void => void clock.schedule(Math.min(5, turnFactor * delayMs()), run);
     const askForCheckpoints = (which: CheckpointFiles): void => thread.reports.post({ kind: 'checkpoint', which });
     const thread: Thread = {
-      ...{ index, life, hasImage: false },
+      index,
+      life,
+      hasImage: false,
       shard: this.#factory.make({ index, clock, disk, defer, connect, askForCheckpoints }),
       commands: new Port(clock, delayMs, (command) => this.#obey(thread, command)),
       reports: new Port(this.#coordinator.environment.clock, delayMs, (report) => {

@@ -66,7 +66,11 @@ export class Hosts implements LineWorld {
   /** The watch of one process. */
   watchOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostWatch {
     return new HostWatch({
-      ...{ nodeId: life.nodeId, clock, logger, silenceMs, changed },
+      nodeId: life.nodeId,
+      clock,
+      logger,
+      silenceMs,
+      changed,
       openLine: ({ host }, events) => new SimulatedLine(this, life, Number(host.slice('node'.length)), events),
       endpointOf: ({ endpoints }) => endpoints[0],
     });

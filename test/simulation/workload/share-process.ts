@@ -94,14 +94,14 @@ export class ShareProcess {
     const types = new Map(locks.filter(() => isCalm || !random.oneIn(8)).map((lock) => [lock, this.judge(lock)]));
     const named = [...new Set([...partitions, ...locks.map(({ partition }) => partition)])];
     const request = {
-      ...{ groupId: shareGroup, memberId: this.memberId, shareSessionEpoch: isClosing ? -1 : session.epoch },
-      ...{
-        maxWaitMs: 100,
-        minBytes: 1,
-        maxRecords: 1 + random.below(12),
-        batchSize: 5,
-        shareAcquireMode: random.below(2),
-      },
+      groupId: shareGroup,
+      memberId: this.memberId,
+      shareSessionEpoch: isClosing ? -1 : session.epoch,
+      maxWaitMs: 100,
+      minBytes: 1,
+      maxRecords: 1 + random.below(12),
+      batchSize: 5,
+      shareAcquireMode: random.below(2),
       topics: [{ topicId: this.assignment.topicId, partitions: named.map((index) => partitionOf(index, types)) }],
     };
     session.forgotten.push(...locks.filter((lock) => !types.has(lock)));

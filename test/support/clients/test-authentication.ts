@@ -14,7 +14,11 @@ export function testAuthentication(
 ): ReturnType<typeof authentication> {
   const effective = resolveBroker(config, noDynamicConfigs);
   return authentication({
-    ...{ clock, logger, digests, credentials: new CredentialTable(), config: () => effective },
+    clock,
+    logger,
+    digests,
+    credentials: new CredentialTable(),
+    config: () => effective,
     count: () => {},
     tokenChecker: () => ({ check: async () => 'no tokens are taken here' }),
   });

@@ -68,7 +68,14 @@ export class QuorumMember {
     const quorum = { clusterId, raft, endpointsOf: () => [], learn: () => {}, voterChanges: noVoterChanges(clusterId) };
     this.listener = new ControllerListener({
       services: {
-        ...{ nodeId: id, clusterId, controller, log: described, quorum, image, config, logger },
+        nodeId: id,
+        clusterId,
+        controller,
+        log: described,
+        quorum,
+        image,
+        config,
+        logger,
         ...testAuthentication(config, clock, logger),
       },
       clock,

@@ -288,19 +288,8 @@ export class FakeBroker {
     } satisfies Partial<BrokerServices>;
   }
 
-  private createServices(): BrokerServices {
-    const { clock, logger, metadata, options } = this;
-    const shards = metadata.placement.homeShards;
-    const properties = new Map(Object.entries({ ...plainProperties, ...options.properties }));
-    const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
+  private recordServices(): Pick<BrokerServices, 'produce' | 'fetch'> {
     return {
-      ...testAuthentication(config.fixed, clock, logger),
-      nodeId: 1,
-      ...{ shard: 0, shards, placement: metadata.placement, trafficSample: new TrafficSample() },
-      clock,
-      random: new SeededRandom(2),
-      logger,
-      ...{ topics: metadata.topics, partitions: metadata.partitions, runtime: metadata.runtime },
       produce: {
         start: (call) => {
           this.produceCalls.push(call);
@@ -315,6 +304,28 @@ export class FakeBroker {
           return { cancel: () => call.done() };
         },
       },
+    };
+  }
+
+  private createServices(): BrokerServices {
+    const { clock, logger, metadata, options } = this;
+    const shards = metadata.placement.homeShards;
+    const properties = new Map(Object.entries({ ...plainProperties, ...options.properties }));
+    const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
+    return {
+      ...testAuthentication(config.fixed, clock, logger),
+      nodeId: 1,
+      shard: 0,
+      shards,
+      placement: metadata.placement,
+      trafficSample: new TrafficSample(),
+      clock,
+      random: new SeededRandom(2),
+      logger,
+      topics: metadata.topics,
+      partitions: metadata.partitions,
+      runtime: metadata.runtime,
+      ...this.recordServices(),
       fetchSessions: new FetchSessionCache(sessionLimits, new SeededRandom(1), 0, shards),
       shares: { sessions: new ShareSessions(), ask: () => {}, countEviction: () => {}, lockMsOf: () => 30_000 },
       longAnswers: new LongAnswers(clock),

@@ -26,9 +26,22 @@ export const queue = { name: 'jobs', id: 'AAAAAAAAAAAAAAAAAAAAAQ' };
 export const groupId = 'workers';
 const stateTopic = { name: shareStateTopic, id: 'AAAAAAAAAAAAAAAAAAAAAg', partitions: 1 };
 const unchanged: ShardDelta = {
-  ...{ imageOffset: 1, imageEpoch: 1, full: false, lead: [], altered: [], follow: [], remove: [], removedTopics: [] },
-  ...{ hasNewTopics: false, topicConfigs: [], brokerConfigs: null, resourceConfigs: [], credentials: [] },
-  ...{ accessRules: null, quotas: null, cluster: null },
+  imageOffset: 1,
+  imageEpoch: 1,
+  full: false,
+  lead: [],
+  altered: [],
+  follow: [],
+  remove: [],
+  removedTopics: [],
+  hasNewTopics: false,
+  topicConfigs: [],
+  brokerConfigs: null,
+  resourceConfigs: [],
+  credentials: [],
+  accessRules: null,
+  quotas: null,
+  cluster: null,
 };
 
 const codecs = new Map(

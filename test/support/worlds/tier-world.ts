@@ -148,7 +148,11 @@ export class TierWorld {
     const { ofShard, ofTier } = linkedPair(clock);
     this.serve(ofShard);
     this.tier = new Tier(config, [ofTier], {
-      ...{ clock, checksum, compression, random: this.random, logger: this.logger },
+      clock,
+      checksum,
+      compression,
+      random: this.random,
+      logger: this.logger,
       store: new LocalLayout(mortal(this.bucket, ['put', 'delete'])),
       topic: mortal(this.topic, ['append', 'deleteBefore']),
       readSegment: async function* ({ path, sizeBytes }) {
@@ -164,7 +168,9 @@ export class TierWorld {
     const leads = (term: services.Term): boolean => this.isLeader && term.leaderEpoch === leaderEpoch();
     link.serveAsync(services.survey, async () => ({
       replicas: this.fate === 'kept' ? [partition] : [],
-      ...{ hasTieredTopics: true, brokerCount: 1, ledMetadataPartitions: [0] },
+      hasTieredTopics: true,
+      brokerCount: 1,
+      ledMetadataPartitions: [0],
       dynamicConfigs: { cluster: this.dynamicConfigs, broker: [] },
     }));
     link.serveAsync(services.fatesOf, async (all) => ({

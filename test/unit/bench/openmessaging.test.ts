@@ -12,9 +12,14 @@ test("the benchmark's line for ten seconds gives the rate and the publish latenc
 
 test('a report gives median rates and processor time for a GB; one with errors gives nothing', () => {
   const report = {
-    ...{ messageSize: 1000, publishRate: [3000, 1000, 990], consumeRate: [800, 1000], publishErrorRate: [0, 0] },
-    ...{ aggregatedPublishLatency99pct: 5, aggregatedEndToEndLatency50pct: 2 },
-    ...{ aggregatedEndToEndLatency99pct: 7, aggregatedEndToEndLatency999pct: 9 },
+    messageSize: 1000,
+    publishRate: [3000, 1000, 990],
+    consumeRate: [800, 1000],
+    publishErrorRate: [0, 0],
+    aggregatedPublishLatency99pct: 5,
+    aggregatedEndToEndLatency50pct: 2,
+    aggregatedEndToEndLatency99pct: 7,
+    aggregatedEndToEndLatency999pct: 9,
   };
   assert.deepEqual(Object.values(figuresOf(report, 0.1)), [1000, 900, 5, 2, 7, 9, 100]);
   assert.throws(() => figuresOf({ ...report, publishErrorRate: [0, 3] }, 0.1), /up to 3\.0 errors a second/);

@@ -219,8 +219,14 @@ export class PageReads {
     const into = bytes.buffer instanceof SharedArrayBuffer ? read.into : null;
     if (into !== null) read.into = null;
     const page: Page = {
-      ...{ from: read.offset, upTo, bytes, hasDelayMarks, aborted: read.readsCommitted ? aborted : null },
-      ...{ maxBytes, runBytes, sizeBytes: (into?.length ?? bytes.buffer.byteLength + 1024) + 64 * aborted.length },
+      from: read.offset,
+      upTo,
+      bytes,
+      hasDelayMarks,
+      aborted: read.readsCommitted ? aborted : null,
+      maxBytes,
+      runBytes,
+      sizeBytes: (into?.length ?? bytes.buffer.byteLength + 1024) + 64 * aborted.length,
       dropped: () => {
         of.pages.delete(page);
         this.slab.giveBack(into);

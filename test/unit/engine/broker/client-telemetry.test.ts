@@ -31,7 +31,12 @@ function broker(match = '') {
   const pushes: ClientPush[] = [];
   const subscriptions = [new Map(Object.entries({ metrics: 'a.', 'interval.ms': '1000', match }))];
   const telemetry = new ClientTelemetry({
-    ...{ clock, checksum, compression, random: new SeededRandom(1), mostBytes: 10_000, bytesPerSecond: 10_000 },
+    clock,
+    checksum,
+    compression,
+    random: new SeededRandom(1),
+    mostBytes: 10_000,
+    bytesPerSecond: 10_000,
     subscriptions: () => subscriptions,
     pushed: (push) => pushes.push(push),
   });

@@ -278,8 +278,15 @@ test('the times of a peer are converted to the other clock', () => {
     asking: { count: 2, sinceMs: ms },
     saslSession: { mechanism: 'PLAIN', endsAtMs: Number.POSITIVE_INFINITY, renewableAtMs: ms + 1 },
     telemetry: {
-      ...{ id: 'a', subscriptionId: 1, metrics: ['*'], intervalMs: 100, askedAtMs: ms + 2, pushedAtMs: ms + 3 },
-      ...{ mayPush: true, mayAsk: false, isTerminating: false },
+      id: 'a',
+      subscriptionId: 1,
+      metrics: ['*'],
+      intervalMs: 100,
+      askedAtMs: ms + 2,
+      pushedAtMs: ms + 3,
+      mayPush: true,
+      mayAsk: false,
+      isTerminating: false,
     },
   });
   assert.deepEqual(movedPeer(at(10), 500), at(510));

@@ -18,7 +18,9 @@ const bytes = new Uint8Array(32);
 test('SCRAM iterations are bounded, and each user is changed or refused on its own', () => {
   const fixture = new DecisionFixture();
   const upsert = (name: string, iterations: number, mechanism = 1) => ({
-    ...{ name, iterations, mechanism },
+    name,
+    iterations,
+    mechanism,
     salt: bytes,
     saltedPassword: bytes,
   });

@@ -49,7 +49,10 @@ function watching(securityProtocol = 0) {
   const lines: Line[] = [];
   const told: (readonly number[])[] = [];
   const watch = new HostWatch({
-    ...{ nodeId: 1, clock, logger: new MemoryLogger(), silenceMs: 1600 },
+    nodeId: 1,
+    clock,
+    logger: new MemoryLogger(),
+    silenceMs: 1600,
     openLine: (_, events) => lines[lines.push(new Line(clock, events)) - 1],
     endpointOf: () => ({ name: 'A', host: 'broker', port: 1, securityProtocol }),
     changed: (ids) => told.push(ids),

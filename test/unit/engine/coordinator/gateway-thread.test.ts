@@ -49,8 +49,13 @@ test('callers never get the certificate of the node, and learn why if no listene
   const peer = { listener: 'FIRST', address: '127.0.0.1:1' };
   const task = {
     properties: propertiesOf(['SSL', 'SSL'], { 'ssl.keystore.location': certificates.keyStore('node', ['127.0.0.1']) }),
-    ...{ ofBrokers: peer, incarnationId: '', listeners: [], hosts: { allowed: [], isOpen: true }, version: '' },
-    ...{ threads: [], schemaIds: new SharedArrayBuffer(0) },
+    ofBrokers: peer,
+    incarnationId: '',
+    listeners: [],
+    hosts: { allowed: [], isOpen: true },
+    version: '',
+    threads: [],
+    schemaIds: new SharedArrayBuffer(0),
   };
   const { cluster, callers } = gatewayConnections({ ...task, ofCallers: [{ ...peer, mechanisms: [] }] });
   assert.notEqual((await cluster.tls!()).key, null);

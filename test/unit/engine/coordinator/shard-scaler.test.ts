@@ -25,7 +25,10 @@ class Model {
   constructor(maxShards: number) {
     const { clock, placement } = this;
     this.scaler = new ShardScaler({
-      ...{ clock, placement, maxShards, logger: new MemoryLogger() },
+      clock,
+      placement,
+      maxShards,
+      logger: new MemoryLogger(),
       loadOf: (shard) => Math.min(1, this.demandOn(shard)),
       startShard: (shard) => clock.schedule(threadStartMs, () => this.scaler.running(shard)),
       sampleTraffic: (shard) => {

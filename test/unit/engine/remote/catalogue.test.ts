@@ -28,9 +28,18 @@ const random = new SeededRandom(1);
 
 function segment(startOffset: number, endOffset: number, epochs = [{ epoch: 0, startOffset }]): RemoteSegment {
   return {
-    ...{ ...partition, startOffset, endOffset, epochs, segmentId: randomUuid(random), sizeBytes: 2 ** 31 - 1 },
-    ...{ maxTimestampMs: 1.8e12, eventTimestampMs: 1.8e12, brokerId: 1, state: segmentState.copyFinished },
-    ...{ customMetadata: null, isTransactionIndexEmpty: true },
+    ...partition,
+    startOffset,
+    endOffset,
+    epochs,
+    segmentId: randomUuid(random),
+    sizeBytes: 2 ** 31 - 1,
+    maxTimestampMs: 1.8e12,
+    eventTimestampMs: 1.8e12,
+    brokerId: 1,
+    state: segmentState.copyFinished,
+    customMetadata: null,
+    isTransactionIndexEmpty: true,
   };
 }
 

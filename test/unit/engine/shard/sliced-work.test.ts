@@ -79,7 +79,10 @@ test('a topic that is deleted while a shard closes its logs does not hold up the
     failed = directories;
   });
   const remove = rows.map((row, partition) => ({
-    ...{ topic: topic.name, topicId: topic.id, partition, row },
+    topic: topic.name,
+    topicId: topic.id,
+    partition,
+    row,
     topicDeleted: true,
   }));
   shard.apply(shardDelta({ remove, removedTopics: [topic] }));

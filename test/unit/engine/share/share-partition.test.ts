@@ -13,8 +13,17 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const { gap, accept, release, reject, renew } = acknowledgeType;
 const usual: ShareSettings = {
-  ...{ lockMs: 1000, deliveryLimit: 5, maxLocks: 100, mayRenew: true, readsCommitted: false, reset: 'earliest' },
-  ...{ backoffMs: 0, backoffMaxMs: 0, deadLetterTopic: null, storesArchiving: true, copiesDeadLetters: false },
+  lockMs: 1000,
+  deliveryLimit: 5,
+  maxLocks: 100,
+  mayRenew: true,
+  readsCommitted: false,
+  reset: 'earliest',
+  backoffMs: 0,
+  backoffMaxMs: 0,
+  deadLetterTopic: null,
+  storesArchiving: true,
+  copiesDeadLetters: false,
 };
 
 /** A share partition over a log such as `0-4 5-9! 20-29`, where `!` marks a hidden batch. */

@@ -27,7 +27,12 @@ const routes: Route[] = [
   ...routesV3(rest),
   ...ofRegistry,
   ...consoleRoutes({
-    ...{ client: unused, payloads, version: '', schemasTopic: '_schemas', traffic: [], history: new TopicHistory() },
+    client: unused,
+    payloads,
+    version: '',
+    schemasTopic: '_schemas',
+    traffic: [],
+    history: new TopicHistory(),
     caller: () => ({ user: null, mayChange: true, logsOut: null }),
   }),
 ];

@@ -15,12 +15,27 @@ import { manifestShape, partitionsShape } from '../../../../../cli/millrace/back
 const runs = { seed: Number(process.env.MILLRACE_SEED ?? 1), numRuns: 100 };
 const sha = 'a'.repeat(64);
 const topic = {
-  ...{ name: 'orders', id: 'A'.repeat(22), partitionCount: 1, replicationFactor: 3 },
-  ...{ configs: {}, sizeBytes: 0, segmentCount: 0, parts: [sha] },
+  name: 'orders',
+  id: 'A'.repeat(22),
+  partitionCount: 1,
+  replicationFactor: 3,
+  configs: {},
+  sizeBytes: 0,
+  segmentCount: 0,
+  parts: [sha],
 };
 const manifest: Manifest = {
-  ...{ id: '20261225T211300123Z-1a2b3c', clusterId: 'c', takenAtMs: 1, finishedAtMs: 2, selection: null },
-  ...{ highestProducerId: '-1', topics: [topic], groups: sha, access: sha, addedBytes: 0, warnings: [] },
+  id: '20261225T211300123Z-1a2b3c',
+  clusterId: 'c',
+  takenAtMs: 1,
+  finishedAtMs: 2,
+  selection: null,
+  highestProducerId: '-1',
+  topics: [topic],
+  groups: sha,
+  access: sha,
+  addedBytes: 0,
+  warnings: [],
 };
 const read = (bytes: Uint8Array) => decodeDocument(bytes, manifestShape, 'it');
 

@@ -32,8 +32,13 @@ test('the table has short ids, and JSON the whole ones', () => {
   const rebalances = [rebalanceOf(1, { joined, reason: `${id('a', 1)} joins` })];
   assert.deepEqual(rebalanceRows(rebalances, 'table'), [
     {
-      ...{ time: '1970-01-01T00:01:00.000Z', protocol: 'classic', generation: 1 },
-      ...{ joined: 'a-11111111, b-22222222 and 3 more', left: null, timedOut: null, reason: 'a-11111111 joins' },
+      time: '1970-01-01T00:01:00.000Z',
+      protocol: 'classic',
+      generation: 1,
+      joined: 'a-11111111, b-22222222 and 3 more',
+      left: null,
+      timedOut: null,
+      reason: 'a-11111111 joins',
     },
   ]);
   const [row] = rebalanceRows(rebalances, 'json');

@@ -155,21 +155,23 @@ test('producer ids go on far above those of the backup, and above those of an ea
 });
 
 const segment = (startOffset: number, endOffset: number, epoch = 0): SegmentEntry => ({
-  ...{
-    segmentId: 'x',
-    startOffset,
-    endOffset,
-    sizeBytes: 100,
-    maxTimestampMs: 1,
-    hasAborts: false,
-    hasDelayMarks: false,
-  },
+  segmentId: 'x',
+  startOffset,
+  endOffset,
+  sizeBytes: 100,
+  maxTimestampMs: 1,
+  hasAborts: false,
+  hasDelayMarks: false,
   leaderEpochs: [{ epoch, startOffset }],
   checksums: null,
 });
 
 const partition = (...segments: SegmentEntry[]): PartitionEntry => ({
-  ...{ partition: 0, leaderEpoch: 5, segments, openTransactions: [], base: { takenAtMs: 0, sizeBytes: 0 } },
+  partition: 0,
+  leaderEpoch: 5,
+  segments,
+  openTransactions: [],
+  base: { takenAtMs: 0, sizeBytes: 0 },
   startOffset: segments[0]!.startOffset,
   endOffset: segments.at(-1)!.endOffset + 1,
 });

@@ -10,8 +10,13 @@ import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 const nobody = { count: 0, names: [] };
 const rebalance: PastRebalance = {
-  ...{ atMs: 1000, protocol: 'classic', epochOrGeneration: 7, reason: 'é left' },
-  ...{ joined: nobody, left: { count: 1, names: ['é'] }, timedOut: nobody },
+  atMs: 1000,
+  protocol: 'classic',
+  epochOrGeneration: 7,
+  reason: 'é left',
+  joined: nobody,
+  left: { count: 1, names: ['é'] },
+  timedOut: nobody,
 };
 
 function brokerWith(codeOf: (groupId: string) => number): FakeBroker {

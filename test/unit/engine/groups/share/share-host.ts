@@ -9,13 +9,14 @@ import { consumerConfig, defaultSettings, MadeTopics } from '../../../../support
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 const config = {
-  ...{ minSessionTimeoutMs: 1, maxSessionTimeoutMs: 60_000, initialRebalanceDelayMs: 0, maxSize: 10 },
-  ...{
-    offsetMetadataMaxLength: 10,
-    commitTimeoutMs: 5000,
-    offsetsRetentionMs: 60_000,
-    retentionCheckIntervalMs: 60_000,
-  },
+  minSessionTimeoutMs: 1,
+  maxSessionTimeoutMs: 60_000,
+  initialRebalanceDelayMs: 0,
+  maxSize: 10,
+  offsetMetadataMaxLength: 10,
+  commitTimeoutMs: 5000,
+  offsetsRetentionMs: 60_000,
+  retentionCheckIntervalMs: 60_000,
 };
 
 type Append = Extract<GroupEffect, { kind: 'append' }>;
@@ -41,13 +42,13 @@ export class ShareHost {
   /** A machine that has read the log. */
   load(): GroupMachine {
     const machine = new GroupMachine({
-      ...{
-        logger: new MemoryLogger(),
-        topics: this.topics,
-        config: () => config,
-        consumerConfig: () => consumerConfig,
-      },
-      ...{ newUuid: () => '', newMemberId: () => '', count: () => {} },
+      logger: new MemoryLogger(),
+      topics: this.topics,
+      config: () => config,
+      consumerConfig: () => consumerConfig,
+      newUuid: () => '',
+      newMemberId: () => '',
+      count: () => {},
       settings: () => ({ ...defaultSettings, own: this.own }),
     });
     for (const [offset, record] of this.log.entries()) {

@@ -30,8 +30,14 @@ export function whole<Given, Whole>(codec: Codec<Given, Whole>, request: NoInfer
 
 const dayMs = 86_400_000;
 const groupConfig = {
-  ...{ minSessionTimeoutMs: 1, maxSessionTimeoutMs: dayMs, initialRebalanceDelayMs: 0, maxSize: 10 },
-  ...{ offsetMetadataMaxLength: 10, commitTimeoutMs: 5000, offsetsRetentionMs: dayMs, retentionCheckIntervalMs: dayMs },
+  minSessionTimeoutMs: 1,
+  maxSessionTimeoutMs: dayMs,
+  initialRebalanceDelayMs: 0,
+  maxSize: 10,
+  offsetMetadataMaxLength: 10,
+  commitTimeoutMs: 5000,
+  offsetsRetentionMs: dayMs,
+  retentionCheckIntervalMs: dayMs,
 };
 const broker = parseValues(
   brokerKeys,
@@ -84,8 +90,13 @@ export class StreamsWorld {
 
   private start(): GroupMachine {
     const machine = new GroupMachine({
-      ...{ logger: new MemoryLogger(), topics: this.topics, newUuid: () => 'id', newMemberId: () => 'id' },
-      ...{ config: () => groupConfig, consumerConfig: () => consumerConfig, count: () => {} },
+      logger: new MemoryLogger(),
+      topics: this.topics,
+      newUuid: () => 'id',
+      newMemberId: () => 'id',
+      config: () => groupConfig,
+      consumerConfig: () => consumerConfig,
+      count: () => {},
       settings: () => ({ own: this.configs, broker }),
     });
     for (const [offset, { key, value }] of this.log.entries())

@@ -79,9 +79,18 @@ export class TierStage {
     }
     for (const transaction of aborted) transactions.append(transaction);
     const segment: RemoteSegment = {
-      ...{ ...identity, segmentId: idOf(String(startOffset)), startOffset, endOffset, sizeBytes, maxTimestampMs: 1 },
-      ...{ epochs: [{ epoch: 0, startOffset }], isTransactionIndexEmpty: aborted.length === 0, customMetadata: null },
-      ...{ state: segmentState.copyFinished, brokerId: 1, eventTimestampMs: 1 },
+      ...identity,
+      segmentId: idOf(String(startOffset)),
+      startOffset,
+      endOffset,
+      sizeBytes,
+      maxTimestampMs: 1,
+      epochs: [{ epoch: 0, startOffset }],
+      isTransactionIndexEmpty: aborted.length === 0,
+      customMetadata: null,
+      state: segmentState.copyFinished,
+      brokerId: 1,
+      eventTimestampMs: 1,
     };
     await this.store.copy(
       { ...segment, leaderEpochs: segment.epochs },

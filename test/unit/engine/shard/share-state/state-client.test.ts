@@ -38,7 +38,11 @@ function world(coordinator: number | null) {
   });
   const ended: string[] = [];
   return {
-    ...{ clock, sent, state, client, ended },
+    clock,
+    sent,
+    state,
+    client,
+    ended,
     note: (name: string) => (result: StateResult) => ended.push(`${name} ${result.errorCode}`),
     /** Answers the oldest request, and returns it. */
     answer(code = 0) {

@@ -89,8 +89,13 @@ test('a dead letter goes to the leader of its topic on another broker, and count
   const asked: unknown[] = [];
   let isReachable = false;
   const writer = new DeadLetterWriter({
-    ...{ nodeId: 1, shards: 1, clock: here.group.clock, checksum, metadata: replicas.metadata, config },
-    ...{ compression, logger: new MemoryLogger() },
+    nodeId: 1,
+    clock: here.group.clock,
+    checksum,
+    metadata: replicas.metadata,
+    config,
+    compression,
+    logger: new MemoryLogger(),
     produce: { start: () => assert.fail('the topic is not led here') },
     overridesOf: () => new Map(Object.entries(enabled)),
     createTopic: () => assert.fail('the topic exists'),

@@ -43,8 +43,16 @@ test('an answer has the batches of its records and no others, and an acknowledge
   );
   assert.equal(acquisitionLockTimeoutMs, 30_000);
   assert.deepEqual(await world.progress(), {
-    ...{ startOffset: 1, endOffset: 12, lockedCount: 4, waitingCount: 0, pausedCount: 0, deadLetterCount: 0 },
-    ...{ doneCount: 7, deliveries: [0, 3, 1], members: [{ memberId: 'a', lockedCount: 4 }], deadLetterProblem: null },
+    startOffset: 1,
+    endOffset: 12,
+    lockedCount: 4,
+    waitingCount: 0,
+    pausedCount: 0,
+    deadLetterCount: 0,
+    doneCount: 7,
+    deliveries: [0, 3, 1],
+    members: [{ memberId: 'a', lockedCount: 4 }],
+    deadLetterProblem: null,
   });
 });
 

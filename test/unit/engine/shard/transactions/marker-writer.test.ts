@@ -49,7 +49,12 @@ test('markers that a silent broker has not answered go to the new leader at once
   const [shard] = group.shards as [ShardGroup['shards'][number]];
   const { topics, partitions } = group.metadata;
   const brokers = [2, 3].map((id) => ({
-    ...{ id, epoch: id, rack: null, fenced: false, inControlledShutdown: false, logDirs: [] },
+    id,
+    epoch: id,
+    rack: null,
+    fenced: false,
+    inControlledShutdown: false,
+    logDirs: [],
     endpoints: [{ listener: 'PLAINTEXT', host: `broker-${id}`, port: 9092, securityProtocol: 0 }],
   }));
   shard.apply(shardDelta({ cluster: { clusterId: 'test', brokers, features: [], featuresEpoch: 1 } }));
@@ -79,7 +84,9 @@ function answersAwaited(transactionVersion: number): number[] {
   const call = (broker: number, _codecs: object, _request: object, answered: (response: object | null) => void): void =>
     void asked.set(broker, answered);
   const writer = new MarkerWriter({
-    ...{ nodeId: 1, shards: 1, clock, metadata: new SharedMetadata(metadata.describe()) },
+    nodeId: 1,
+    clock,
+    metadata: new SharedMetadata(metadata.describe()),
     defer: (run) => run(),
     calls: { call } as unknown as BrokerCalls,
     ask: () => assert.fail('no marker is for this broker'),

@@ -29,8 +29,12 @@ export interface AppendTarget {
   readonly hasLog: boolean;
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
-  /** When this node began to lead after it had followed, on the clock that all threads share; otherwise 0. */
-  readonly ledSinceMs: number;
+  /**
+   * Since when this object has seen every transaction marker being written, on the clock that all threads share. The
+   * times of earlier markers are unknown, because another leader wrote them, or because the partition has been closed
+   * since. It is 0 if there can be no such markers.
+   */
+  readonly markersKnownSinceMs: number;
   readonly validation: ValidationConfig;
   /** Null or absent unless records may wait in this partition. */
   readonly delays?: { admit(count: number): string | null } | null;
@@ -223,7 +227,7 @@ export class AppendQueue {
     const entry = this.target.log.producers.entryOf(readProducerKey(bytes, from + batchLayout.producerId));
     if (entry !== undefined && entry.currentTxnFirstOffset >= 0) return 0;
     if (verifiedAtMs <= (entry?.endedAtMs ?? 0)) return errorCode.INVALID_TXN_STATE;
-    return verifiedAtMs <= this.target.ledSinceMs ? errorCode.NOT_ENOUGH_REPLICAS : 0;
+    return verifiedAtMs <= this.target.markersKnownSinceMs ? errorCode.NOT_ENOUGH_REPLICAS : 0;
   }
 
   private noteEnd({ bytes, from, verifiedAtMs }: Append): void {

@@ -23,8 +23,7 @@ function flushAndCloseLog(partition: Partition, closed: (failed: boolean) => voi
     log.flushForClose((flushError) => {
       if (flushError === null) partition.published.recoveryPoint();
       log.close((closeError) => {
-        // The next open compares the files with these offsets and this size.
-        partition.published.end();
+        partition.published.closed();
         const error = flushError ?? closeError;
         if (error !== null) logFailed(partition, partition.disk, error, 'a log could not be closed');
         closed(error !== null);

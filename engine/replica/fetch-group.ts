@@ -139,7 +139,7 @@ export class FetchGroup {
       if (words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1) return;
       const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
       const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
-      const refused = partition.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
+      const refused = partition.replication.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
       if (refused === 0) return;
       failEntry(this.words, at, refused);
       this.partitions[index] = undefined;

@@ -151,7 +151,7 @@ export class FollowedPartition implements FollowedLog {
     const isSound = records === null || this.stage(records);
     partition.copyBegan();
     partition.log.submit((error) => {
-      if (error === null) heardOfLeader(this, highWatermark, logStartOffset);
+      if (error === null) partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
       else partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       partition.copyEnded();
       done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
@@ -264,29 +264,13 @@ export class FollowedPartition implements FollowedLog {
   }
 }
 
-/** A follower was told the leader's high watermark and log start. */
-function heardOfLeader(followed: FollowedPartition, highWatermark: number, logStartOffset: number): void {
-  const { partition, leaderEpoch } = followed;
-  const { log, published } = partition;
-  const before = log.highWatermark;
-  log.setHighWatermark(Math.min(highWatermark, log.logEndOffset));
-  partition.leaderLag = Math.max(0, highWatermark - log.logEndOffset);
-  partition.rest.levelEpoch = highWatermark === log.logEndOffset ? leaderEpoch : -1;
-  const start = Math.min(logStartOffset, log.highWatermark);
-  if (start > log.logStartOffset && log.deleteRecordsBefore(start)) published.start();
-  published.end();
-  partition.delays?.logChanged();
-  if (log.highWatermark > before) partition.watches.tell();
-}
-
 /** Calls `done` when the log may grow again: no recovery point on disk lies beyond its end. */
 function afterTruncation(partition: Partition, fromOffset: number, done: () => void): void {
   const { log, host } = partition;
   const fields = { partition: partition.name, from: fromOffset, to: log.logEndOffset };
   host.logger.info(fields, 'a log was cut to the point where it agrees with its leader');
-  partition.move?.cut();
-  partition.delays?.logCut();
-  const isBelowCheckpoint = partition.published.cut();
+  const isBelowCheckpoint = partition.published.isRecoveryPointStale;
+  partition.logChanged('truncated');
   partition.watches.tell();
   if (isBelowCheckpoint) host.writeCheckpoints('all', done);
   else done();

@@ -208,7 +208,7 @@ export class LogMoves {
     const { checksum, clock } = environment;
     const move = new LogMove(partition, directory, disk, future, checksum, () => clock.wallMs());
     const tracked = { move, isBusy: false, isResting: false, notBeforeMs: Number.NEGATIVE_INFINITY };
-    partition.move = move;
+    partition.setMove(move);
     this.moves.set(partition.identity.row, tracked);
     this.publish(move);
     const fields = { partition: partition.name, from: partition.disk?.root, to: disk.root, lag: move.lag };
@@ -357,7 +357,7 @@ export class LogMoves {
     const { partition } = move;
     move.isEnded = true;
     this.moves.delete(partition.identity.row);
-    partition.move = null;
+    partition.setMove(null);
     partition.log.allowCleaning();
   }
 

@@ -60,8 +60,8 @@ function visitOne(
     return;
   }
   const leave = (): void => {
-    const isKept = found.keptSinceMs !== Number.NEGATIVE_INFINITY;
-    const isUsed = wasLive || found.isNamed || isKept || !found.hasLog;
+    const isKept = found.usage.keptSinceMs !== Number.NEGATIVE_INFINITY;
+    const isUsed = wasLive || found.usage.isRequested || isKept || !found.hasLog;
     if (isUsed || !replicas.dropIdle(found, next)) next();
   };
   found.whenOpen(() => {

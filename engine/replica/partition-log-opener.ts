@@ -98,7 +98,7 @@ export class PartitionLogOpener {
    * the next request opens the log.
    */
   failed(directory: LogDirectory, partition: Partition, error: Error): void {
-    partition.isDamaged = error instanceof LogError && error.reason === 'damaged';
+    if (error instanceof LogError && error.reason === 'damaged') partition.markDamaged();
     const passes = error instanceof DiskError && error.code === 'EMFILE';
     if (!passes && directory.disk.isOnline()) partition.reportLost();
   }

@@ -1,5 +1,4 @@
 import { assert } from '../base/assert.ts';
-import type { NodeId } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import { LogError } from '../log/log-error.ts';
@@ -10,83 +9,124 @@ import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
 import type { Append } from './append.ts';
 import { AppendQueue, type AppendTarget } from './append-queue.ts';
-import { askForIsr } from './ask-for-isr.ts';
 import type { DelayState } from './delays/delay-state.ts';
 import { PartitionDelays } from './delays/partition-delays.ts';
 import { Gate } from './gate.ts';
 import type { ReplicaHost, TopicSettings } from './host.ts';
-import { type Assignment, Leadership } from './leadership.ts';
+import type { Assignment, Leadership } from './leadership.ts';
 import type { MovingLog } from './moving-log.ts';
 import type { PartitionIdentity } from './partition-identity.ts';
+import { type InheritedState, PartitionReplication, type ReplicaRole } from './partition-replication.ts';
+import { PartitionUsage } from './partition-usage.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
 import { Rest } from './sleep/rest.ts';
 import { ReplicationThrottle } from './throttle.ts';
-import { WaitingAppends } from './waiting-appends.ts';
-import { type DeletionDone, WaitingDeletions } from './waiting-deletions.ts';
+import type { DeletionDone } from './waiting-deletions.ts';
 import { Watches } from './watches.ts';
 
 /**
- * A partition with a replica on this shard. The object is made for the first request, or because the replica has to
- * fetch; then its log is opened. Everything happens on this thread, one event after the other. Requests wait while
- * the log is being opened, and while a new leader has not yet written what it copied as a follower.
+ * What has changed in a log:
+ * - `end`: the log end offset, the high watermark or the size.
+ * - `start`: the log start offset, or the set of segments on disk.
+ * - `truncated`: records were removed from the end, or the whole log was replaced by an empty one.
+ * - `config`: only the configuration.
+ */
+export type LogChange = 'end' | 'start' | 'truncated' | 'config';
+
+/**
+ * A partition with a replica on this shard. The object is created for the first request, or because the replica has to
+ * fetch, and then its log is opened. It is opening, then online, and finally offline; it never comes back from offline,
+ * but is replaced by a new object.
+ *
+ * Requests wait while the log is being opened or held, and while a new leader has not yet written what it replicated as
+ * a follower. Every change to the log is announced with `logChanged`.
  */
 export class Partition implements AppendTarget {
   readonly identity: PartitionIdentity;
-  readonly published: PublishedLog;
-  /** Fetches that wait for records: those of consumers below the high watermark, those of followers for any. */
+  readonly host: ReplicaHost;
+  readonly replication: PartitionReplication;
+  /** Fetches that wait for records: consumers for those below the high watermark, followers for any. */
   readonly watches = new Watches();
   readonly followerWatches = new Watches();
   readonly rest: Rest = new Rest(this);
-  role: 'leader' | 'follower' = 'follower';
-  leaderEpoch = -1;
-  ledSinceMs = 0;
-  /** The state of the followers, if this node leads and there are any. */
-  leadership: Leadership | null = null;
-  /** As a follower: how many committed records are missing here, according to the leader's last answer. */
-  leaderLag = 0;
-  private assignment: Assignment | null = null;
-  /** There is no other replica, whichever node leads. */
-  private isAlone = false;
-  /** The move of the log to another directory, if one is under way. */
-  move: MovingLog | null = null;
-  /** This node will lead as soon as everything that it copied is in its log. */
-  private nextAssignment: Assignment | null = null;
-  /** Null unless records may wait in this log. */
-  delays: PartitionDelays | null = null;
-  validation: ValidationConfig;
-  private settings: TopicSettings;
-  readonly host: ReplicaHost;
+  readonly usage = new PartitionUsage();
+  readonly throttle: ReplicationThrottle;
+  private readonly publisher: PublishedLog;
   private readonly runtime: PartitionRuntime;
   private readonly queue: AppendQueue;
-  private openLog: PartitionLog | undefined;
-  /** The disk that holds the log, once the log is open. */
-  disk: Disk | undefined;
   private readonly gate = new Gate();
+  private readonly readFailures = new ReadFailures(this);
+  private settings: TopicSettings;
+  private validationConfig: ValidationConfig;
+  private openLog: PartitionLog | undefined;
+  private logDisk: Disk | undefined;
+  private futureLog: MovingLog | null = null;
+  private delayedRecords: PartitionDelays | null = null;
+  private nextAssignment: Assignment | null = null;
   /** 0, or why the partition takes no requests: its directory is offline, or the partition is gone. */
   private refusal = 0;
-  private readonly unreplicated: WaitingAppends;
-  readonly throttle: ReplicationThrottle;
-  private readonly deletions: WaitingDeletions;
-  /** Monotonic, to the second: when a request last named the partition. */
-  lastUsedMs = Number.NEGATIVE_INFINITY;
-  private readonly readFailures = new ReadFailures(this);
-  /** Its files lack records: it is offline until it is refilled (damaged-logs.ts). */
-  isDamaged = false;
-  /** Upkeep keeps the partition open since then, for producers that may send unanswered batches again. */
-  keptSinceMs = Number.NEGATIVE_INFINITY;
+  private hasLostRecords = false;
 
-  constructor(identity: PartitionIdentity, host: ReplicaHost, runtime: PartitionRuntime) {
+  constructor(identity: PartitionIdentity, host: ReplicaHost, runtime: PartitionRuntime, inherited?: InheritedState) {
     this.identity = identity;
-    this.published = new PublishedLog(identity.row, runtime);
-    this.unreplicated = new WaitingAppends(host.clock);
-    this.deletions = new WaitingDeletions(host.clock, () => this.lowWatermark);
+    this.publisher = new PublishedLog(identity.row, runtime);
     this.host = host;
     this.runtime = runtime;
+    this.replication = new PartitionReplication(this, inherited);
     this.settings = host.settingsOf(identity.topicRow);
     this.throttle = new ReplicationThrottle(identity.partition, host.replication, () => this.settings);
-    this.validation = { ...this.settings.validation, topicPartition: this.name };
+    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
     this.queue = new AppendQueue(this, host);
+  }
+
+  /** The offsets themselves are published only by `logChanged`. */
+  get published(): Omit<PublishedLog, 'begin' | 'changed'> {
+    return this.publisher;
+  }
+
+  get role(): ReplicaRole {
+    return this.replication.role;
+  }
+
+  get leaderEpoch(): number {
+    return this.replication.leaderEpoch;
+  }
+
+  get leadership(): Leadership | null {
+    return this.replication.leadership;
+  }
+
+  get markersKnownSinceMs(): number {
+    return this.replication.markersKnownSinceMs;
+  }
+
+  get validation(): ValidationConfig {
+    return this.validationConfig;
+  }
+
+  get minInsyncReplicas(): number {
+    return this.settings.minInsyncReplicas;
+  }
+
+  /** The disk that holds the log, once the log is open. */
+  get disk(): Disk | undefined {
+    return this.logDisk;
+  }
+
+  /** The move of the log to another directory, if one is under way. */
+  get move(): MovingLog | null {
+    return this.futureLog;
+  }
+
+  /** Null unless this log may have delayed records. */
+  get delays(): PartitionDelays | null {
+    return this.delayedRecords;
+  }
+
+  /** Its files have lost records, so it is offline until it is replicated again (damaged-logs.ts). */
+  get isDamaged(): boolean {
+    return this.hasLostRecords;
   }
 
   get name(): string {
@@ -116,22 +156,12 @@ export class Partition implements AppendTarget {
     return this.nextAssignment !== null;
   }
 
-  /** Whether a request has named the partition. Before that it is open for upkeep only, whichever node leads. */
-  get isNamed(): boolean {
-    return this.lastUsedMs !== Number.NEGATIVE_INFINITY;
-  }
-
   /** Nothing waits for it or is under way: its log could be closed and opened again unnoticed. */
   get isIdle(): boolean {
-    if (!this.gate.isOpen || !this.watches.isEmpty || this.hasWaitingRequests) return false;
+    if (!this.gate.isOpen || !this.watches.isEmpty || this.replication.hasWaitingRequests) return false;
     if (this.move !== null || this.delays?.isIdle === false) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.rest.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
-  }
-
-  /** Requests wait for followers. */
-  get hasWaitingRequests(): boolean {
-    return !this.unreplicated.isEmpty || !this.deletions.isEmpty;
   }
 
   get hasRefusedProducers(): boolean {
@@ -147,21 +177,14 @@ export class Partition implements AppendTarget {
     return this.settings.log.cleanupDelete || !this.settings.log.cleanupCompact;
   }
 
-  /** Below it, no live replica has records, nor does a copy of the log that is being made in another directory. */
-  private get lowWatermark(): number {
-    const own = Math.min(this.log.logStartOffset, this.move?.logStartOffset ?? Number.POSITIVE_INFINITY);
-    return this.leadership?.lowWatermark(own) ?? own;
-  }
-
-  /** DeleteRecords: `done` when all live replicas have deleted the records, and no crash can bring them back. */
+  /** DeleteRecords: calls `done` when all live replicas have deleted the records, and no crash can bring them back. */
   deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
-    if (this.log.deleteRecordsBefore(offset)) this.published.start();
+    if (this.log.deleteRecordsBefore(offset)) this.logChanged('start');
+    // Even if nothing was deleted here, the response needs the log start offsets of the followers.
     this.rest.rouse();
-    this.delays?.logChanged();
     this.host.writeCheckpoints('log-starts', () => {
       if (this.refused() !== 0) done(this.refusal, -1);
-      else if (this.role !== 'leader') done(errorCode.NOT_LEADER_OR_FOLLOWER, -1);
-      else this.deletions.add(offset, timeoutMs, done);
+      else this.replication.awaitDeletion(offset, timeoutMs, done);
     });
   }
 
@@ -182,14 +205,16 @@ export class Partition implements AppendTarget {
   /** The log is open, or could not be opened: then every request gets the code `refusal`. */
   opened(log: PartitionLog | undefined, refusal: number, disk?: Disk): void {
     this.openLog = log;
-    this.disk = disk;
+    this.logDisk = disk;
     // The partition may have been removed while its log was being opened.
     if (this.refusal === 0) this.refusal = refusal;
     if (log !== undefined) {
-      this.published.begin(log);
-      this.configureLog(log);
-      if (this.role === 'leader') this.beginTerm();
-      else this.published.end();
+      this.publisher.begin(log);
+      const change = this.configureLog(log);
+      if (this.role === 'leader') this.replication.beginTerm();
+      else this.logChanged('end');
+      // Only now, because a leader that wakes must know its followers.
+      this.logChanged(change);
       this.rest.look();
     }
     this.gate.open();
@@ -219,20 +244,30 @@ export class Partition implements AppendTarget {
     assert(log.logEndOffset === this.log.logEndOffset, 'partition: a log must be replaced by its whole copy');
     log.keepUpWith(this.log);
     this.openLog = log;
-    this.disk = disk;
-    this.published.begin(log);
-    this.configureLog(log);
+    this.logDisk = disk;
+    this.publisher.begin(log);
+    this.logChanged(this.configureLog(log));
   }
 
-  private configureLog(log: PartitionLog): void {
-    if (log.setConfig(this.settings.log)) this.published.start();
+  private configureLog(log: PartitionLog): LogChange {
+    const hasStartMoved = log.setConfig(this.settings.log);
     if (this.validation.delays !== undefined) this.expectDelays();
-    this.delays?.logChanged();
+    return hasStartMoved ? 'start' : 'config';
+  }
+
+  /** Announces a change of the log to the other threads, to the delayed records and to the followers, if they sleep. */
+  logChanged(reason: LogChange): void {
+    this.publisher.changed(reason);
+    if (reason === 'truncated') {
+      this.futureLog?.cut();
+      this.delayedRecords?.logCut();
+    } else this.delayedRecords?.logChanged();
+    if (this.leadership !== null && this.rest.isResting) this.rest.look();
   }
 
   /** Records may wait in this log. Without a `state` none has so far. */
   expectDelays(state?: DelayState): void {
-    this.delays ??= new PartitionDelays(this, this.queue, this.host, state);
+    this.delayedRecords ??= new PartitionDelays(this, this.queue, this.host, state);
   }
 
   /** Whether a read of `log` failed only because the partition has another log by now. */
@@ -284,30 +319,6 @@ export class Partition implements AppendTarget {
     return onlyOfLeader && this.role !== 'leader' ? errorCode.NOT_LEADER_OR_FOLLOWER : 0;
   }
 
-  /** A follower fetches from `offset` on. Returns 0, or why it gets nothing. */
-  followerFetched(id: NodeId, offset: number, logStartOffset: number, brokerEpoch: number): number {
-    const { leadership, log } = this;
-    const nowMs = this.host.clock.monotonicMs();
-    if (leadership?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
-      return errorCode.NOT_LEADER_OR_FOLLOWER;
-    }
-    if (leadership.expansion(id, log.highWatermark) !== null) this.askForIsr();
-    this.advanceHighWatermark();
-    this.deletions.check();
-    return 0;
-  }
-
-  /** Removes replicas from the ISR that have been behind for too long; to be called now and then. */
-  shrinkIsr(): void {
-    const { leadership } = this;
-    if (leadership === null || !this.isOnline || this.role !== 'leader' || this.rest.isResting) return;
-    if (leadership.shrinking(this.log.logEndOffset, this.host.clock.monotonicMs()) !== null) this.askForIsr();
-  }
-
-  private askForIsr(): void {
-    askForIsr(this, this.host, () => this.advanceHighWatermark());
-  }
-
   /** 0, or the code that every request gets. Any thread may have taken the directory offline. */
   private refused(): number {
     if (this.refusal === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
@@ -335,26 +346,7 @@ export class Partition implements AppendTarget {
       this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       return;
     }
-    if (this.role !== 'leader') {
-      // This node stopped leading meanwhile: the new leader decides whether they stay. Without other replicas they do.
-      for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
-      if (this.isAlone) this.advanceHighWatermark();
-      else this.published.end();
-      return;
-    }
-    if (this.leadership === null) {
-      this.advanceHighWatermark();
-      for (const append of appends) append.succeed();
-      return;
-    }
-    for (const append of appends) {
-      if (append.acks !== -1) append.succeed();
-      // No follower is served any more.
-      else if (this.refusal !== 0) append.fail(this.refusal);
-      else this.unreplicated.add(append);
-    }
-    this.advanceHighWatermark();
-    this.followerWatches.tell();
+    this.replication.written(appends, this.refusal);
   }
 
   /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
@@ -365,12 +357,12 @@ export class Partition implements AppendTarget {
   /** The topic's configuration changed. */
   reconfigure(): void {
     this.settings = this.host.settingsOf(this.identity.topicRow);
-    this.validation = { ...this.settings.validation, topicPartition: this.name };
-    if (this.openLog !== undefined) this.configureLog(this.openLog);
-    if (this.isOnline && this.role === 'leader' && this.gate.isOpen) this.advanceHighWatermark();
+    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
+    if (this.openLog !== undefined) this.logChanged(this.configureLog(this.openLog));
+    if (this.isOnline && this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
   }
 
-  /** The image says that this node leads, or still leads. */
+  /** The metadata says that this node leads, or still leads. */
   lead(assignment: Assignment): void {
     if (assignment.leaderEpoch < this.leaderEpoch) return;
     if (this.gate.isCopying) {
@@ -378,42 +370,19 @@ export class Partition implements AppendTarget {
       this.gate.closeForCopies();
       return;
     }
-    const isNew = this.role !== 'leader' || assignment.leaderEpoch > this.leaderEpoch;
-    const hasFollowed = this.role === 'follower' && this.leaderEpoch >= 0;
-    if (hasFollowed) this.ledSinceMs = this.host.sharedMs();
-    this.role = 'leader';
-    this.leaderEpoch = assignment.leaderEpoch;
-    this.assignment = assignment;
-    this.isAlone = assignment.replicas.length === 1;
-    const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
-    this.leadership = this.isAlone ? null : (this.leadership ?? new Leadership(nodeId, brokers, lagTimeMaxMs));
+    const isNew = this.replication.becomeLeader(assignment);
     if (this.openLog === undefined) return;
-    this.beginTerm();
+    this.replication.beginTerm();
     if (isNew) this.wakeWatches();
   }
 
-  private beginTerm(): void {
-    const { log, assignment } = this;
-    assert(assignment !== null, 'partition: a leader has an assignment');
-    log.assignEpoch(this.leaderEpoch);
-    this.leadership?.assign(assignment, log.nextOffset, this.host.clock.monotonicMs());
-    this.advanceHighWatermark();
-  }
-
-  /** Another node leads: waiting requests are told so, and staged batches go to disk, to be kept or cut off later. */
+  /** Another node leads. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
   follow(leaderEpoch: number): void {
     if (leaderEpoch < this.leaderEpoch) return;
-    const isNew = this.role !== 'follower' || leaderEpoch > this.leaderEpoch;
     this.nextAssignment = null;
-    this.leaderLag = 0;
-    this.role = 'follower';
-    this.leaderEpoch = leaderEpoch;
-    this.assignment = null;
-    this.leadership = null;
-    if (!isNew) return;
+    if (!this.replication.becomeFollower(leaderEpoch)) return;
     this.queue.submit();
-    this.unreplicated.failAll(errorCode.NOT_LEADER_OR_FOLLOWER);
-    this.deletions.failAll(errorCode.NOT_LEADER_OR_FOLLOWER);
+    this.replication.failWaiting(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.wakeWatches();
   }
 
@@ -438,6 +407,15 @@ export class Partition implements AppendTarget {
     if (error instanceof DiskError && this.disk?.isOnline() === true) this.reportLost();
   }
 
+  markDamaged(): void {
+    this.hasLostRecords = true;
+  }
+
+  /** A move to another directory begins, or ends with null. */
+  setMove(move: MovingLog | null): void {
+    this.futureLog = move;
+  }
+
   /** The log is of no use although its directory works: the controller is told, so that another replica leads. */
   reportLost(): void {
     if (this.published.lost()) this.host.logLost(this.identity.row);
@@ -447,36 +425,14 @@ export class Partition implements AppendTarget {
   goOffline(code: number): void {
     if (this.refusal !== 0) return;
     this.refusal = code;
-    this.leaderLag = 0;
-    this.unreplicated.failAll(code);
-    this.deletions.failAll(code);
+    this.replication.failWaiting(code);
     this.wakeWatches();
   }
 
   /** The row must not be written any more: it belongs to another shard, or to the next topic that gets it. */
   forget(code: number): void {
-    this.published.isForgotten = true;
+    this.publisher.forget();
     this.goOffline(code);
-  }
-
-  /** Records that every replica in sync has are committed; without other replicas, all written records are. */
-  private advanceHighWatermark(): void {
-    const { log, leadership } = this;
-    const before = log.highWatermark;
-    const { minInsyncReplicas } = this.settings;
-    let code = 0;
-    if (leadership === null) log.setHighWatermark(log.logEndOffset);
-    else {
-      const nowMs = this.host.clock.monotonicMs();
-      log.setHighWatermark(leadership.highWatermark(log.logEndOffset, before, minInsyncReplicas, nowMs));
-      const isEnough = leadership.maximalIsr.length >= leadership.effectiveMinIsr(minInsyncReplicas);
-      if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-      if (this.rest.isResting) this.rest.look();
-    }
-    this.published.end();
-    this.delays?.logChanged();
-    if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
-    if (log.highWatermark > before) this.watches.tell();
   }
 
   /** Ends appends: no new ones are taken, and staged batches are on their way to disk when this returns. */

@@ -2,11 +2,11 @@ import { assert } from '../base/assert.ts';
 import type { PartitionRow } from '../base/brands.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
+import type { LogChange } from './partition.ts';
 
 /** What a partition tells all threads about its log, in the shared runtime columns. */
 export class PublishedLog {
-  /** The row belongs to another partition, or soon will: it is not written any more. */
-  isForgotten = false;
+  private ownsRow = true;
   private readonly row: PartitionRow;
   private readonly runtime: PartitionRuntime;
   private current: PartitionLog | undefined;
@@ -34,7 +34,22 @@ export class PublishedLog {
     return this.current;
   }
 
-  end(): void {
+  /** The row belongs to another partition, or soon will, so it is not written any more. */
+  get isForgotten(): boolean {
+    return !this.ownsRow;
+  }
+
+  forget(): void {
+    this.ownsRow = false;
+  }
+
+  changed(reason: LogChange): void {
+    if (reason === 'end' || reason === 'truncated') this.end();
+    if (reason === 'start' || reason === 'truncated') this.start();
+    if (reason === 'truncated') this.recoveryPoint();
+  }
+
+  private end(): void {
     const { log } = this;
     if (this.isForgotten) return;
     this.runtime.setEnd(this.row, log.logEndOffset, log.highWatermark, log.sizeBytes);
@@ -43,7 +58,7 @@ export class PublishedLog {
     this.runtime.setCleanedOffset(this.row, log.cleanedOffset);
   }
 
-  start(): void {
+  private start(): void {
     if (this.isForgotten) return;
     this.runtime.setStart(this.row, this.log.logStartOffset, this.log.sizeBytes);
     // Segments below the start are deleted when retention looks next.
@@ -57,16 +72,9 @@ export class PublishedLog {
     this.runtime.setRecoveryPoint(this.row, recoveryPoint);
   }
 
-  /**
-   * The log was cut. True: below the offset that the checkpoint files call durable, so they must be written before the
-   * log grows again.
-   */
-  cut(): boolean {
-    const before = this.runtime.recoveryPoint(this.row);
-    this.end();
-    this.start();
-    this.recoveryPoint();
-    return !this.isForgotten && this.log.recoveryPoint < before;
+  /** The checkpoint files may call offsets durable that the log has lost. Valid until the truncation is published. */
+  get isRecoveryPointStale(): boolean {
+    return !this.isForgotten && this.log.recoveryPoint < this.runtime.recoveryPoint(this.row);
   }
 
   /** Publishes everything about a log that lies in the directory. */
@@ -101,5 +109,10 @@ export class PublishedLog {
   closing(): void {
     if (this.isForgotten || this.current === undefined) return;
     if (this.current.sizeBytes !== this.retentionSeenBytes) this.runtime.setNextRetentionMs(this.row, 0);
+  }
+
+  /** The log is closed. When it is opened again, its files are compared with these offsets and this size. */
+  closed(): void {
+    this.end();
   }
 }

@@ -43,7 +43,7 @@ export class ReadFailures {
     if (leadership.isr.length < 2 || leadership.isChanging) return;
     host.logger.error({ partition: name }, 'the log of a leader is damaged; a replica that is in sync takes over');
     host.replication.countLoss('damagedLogs');
-    partition.isDamaged = true;
+    partition.markDamaged();
     partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
     partition.reportLost();
   }

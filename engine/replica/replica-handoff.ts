@@ -18,7 +18,7 @@ interface OpenReplica {
   readonly row: PartitionRow;
   readonly log: LogData;
   readonly leadership: LeadershipData | null;
-  readonly ledSinceMs: number;
+  readonly markersKnownSinceMs: number;
   readonly isResting: boolean;
   readonly neededMs: number;
 }
@@ -64,8 +64,10 @@ export class ReplicaHandoff {
     if (!partition.isOpen) return 'busy';
     if (this.isPinned(partition)) return 'pinned';
     const isInTerm = !partition.isToLead && partition.leaderEpoch === partitions.leaderEpoch(row);
-    const isIdle = !partition.hasWaitingRequests && partition.isStill && partition.log.isExportable;
-    return partition.isNamed && isInTerm && isIdle && partition.leadership?.isChanging !== true ? 'ready' : 'busy';
+    const isIdle = !partition.replication.hasWaitingRequests && partition.isStill && partition.log.isExportable;
+    return partition.usage.isRequested && isInTerm && isIdle && partition.leadership?.isChanging !== true
+      ? 'ready'
+      : 'busy';
   }
 
   /** Every row must be ready. `done` is called when this thread no longer uses their files. */
@@ -116,7 +118,7 @@ export class ReplicaHandoff {
   }
 
   private releaseOpen(partition: Partition, closed: () => void): OpenReplica {
-    const { identity, leadership, ledSinceMs, rest, published, disk } = partition;
+    const { identity, leadership, markersKnownSinceMs, rest, published, disk } = partition;
     const { row } = identity;
     this.tables.partitions.delete(row);
     this.options.followers?.remove(row);
@@ -128,27 +130,32 @@ export class ReplicaHandoff {
     // Fetches that wait here go to the new owner when they get this code.
     partition.forget(errorCode.NOT_LEADER_OR_FOLLOWER);
     const { isResting, neededMs } = rest;
-    return { row, log, leadership: leadership?.export(this.sharedMinusOwnMs) ?? null, ledSinceMs, isResting, neededMs };
+    return {
+      row,
+      log,
+      leadership: leadership?.export(this.sharedMinusOwnMs) ?? null,
+      markersKnownSinceMs,
+      isResting,
+      neededMs,
+    };
   }
 
-  private adoptOpen({ row, log, leadership, ledSinceMs, isResting, neededMs }: OpenReplica): void {
+  private adoptOpen({ row, log, leadership, markersKnownSinceMs, isResting, neededMs }: OpenReplica): void {
     const { replicas } = this;
     const { metadata, host, environment, nodeId, directories } = this.options;
     assert(!replicas.isLive(row), 'handoff: a replica is open on two shards');
     const identity = identityOf(metadata, row);
-    const partition = new Partition(identity, host, metadata.runtime);
+    const { brokers, lagTimeMaxMs } = host.replication;
+    const inherited = { leadership: leadership && new Leadership(nodeId, brokers, lagTimeMaxMs), markersKnownSinceMs };
+    if (leadership !== null) inherited.leadership!.import(leadership, -this.sharedMinusOwnMs);
+    const partition = new Partition(identity, host, metadata.runtime, inherited);
     this.tables.partitions.set(row, partition);
     replicas.sleepers?.made(partition);
-    if (leadership !== null) {
-      partition.leadership = new Leadership(nodeId, host.replication.brokers, host.replication.lagTimeMaxMs);
-      partition.leadership.import(leadership, -this.sharedMinusOwnMs);
-    }
     const term = metadata.partitions.termOf(row);
     if (term.leader === nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
-    partition.ledSinceMs = ledSinceMs;
-    partition.lastUsedMs = replicas.nowMs;
-    partition.rest.neededMs = neededMs;
+    partition.usage.lastUsedMs = replicas.nowMs;
+    partition.rest.wasNeededAt(neededMs);
     const { disk } = directories[partition.logDirectory]!;
     partition.opened(resumeLog({ ...identity, disk, environment, config: partition.logConfig }, log), 0, disk);
     if (!isResting) partition.rest.rouse();

@@ -100,8 +100,7 @@ function begin(partition: Partition, step: RestoreStep, done: Done): void {
       if (error !== null) partition.copyFailed(error);
       else {
         if (partition.role === 'leader') log.assignEpoch(partition.leaderEpoch);
-        partition.published.cut();
-        partition.delays?.logChanged();
+        partition.logChanged('truncated');
       }
       partition.release();
       partition.whenOpen(() => restoreStep(partition, { ...step, afterOffset: step.beginOffset }, done));

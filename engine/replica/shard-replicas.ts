@@ -20,6 +20,7 @@ import { NameLocks } from './name-locks.ts';
 import { Partition } from './partition.ts';
 import { identityOf } from './partition-identity.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
+import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
 import { Sleepers } from './sleep/sleepers.ts';
@@ -46,9 +47,6 @@ export interface Followers {
   /** Whether the replica keeps committed records that its leader lacks. */
   refusesTruncation?(row: PartitionRow): boolean;
 }
-
-/** In place of the time of the last use: only other replicas have needed the partition, which keeps it open no longer. */
-export const usedByReplicasMs = -Number.MAX_VALUE;
 
 /** The partitions of one shard. A partition without traffic is only a row of the shared tables. */
 export class ShardReplicas implements PartitionSource {
@@ -149,15 +147,15 @@ export class ShardReplicas implements PartitionSource {
   /** The partition, if this shard has a replica of it, or the error code of the answer. */
   findReplica(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const known = this.partitions.get(row);
-    if (known !== undefined && known.identity.topicGeneration === topicGeneration && known.isNamed) {
-      if (isForClient) known.lastUsedMs = this.nowMs;
+    if (known !== undefined && known.identity.topicGeneration === topicGeneration && known.usage.isRequested) {
+      if (isForClient) known.usage.lastUsedMs = this.nowMs;
       return known;
     }
     const { partitions } = this.options.metadata;
     const isCurrent = partitions.topicGeneration(row) === topicGeneration && partitions.isLive(row);
     if (isCurrent && !partitions.hasReplica(row, this.options.nodeId)) return errorCode.NOT_LEADER_OR_FOLLOWER;
     const found = this.open(row, topicGeneration);
-    if (typeof found !== 'number') found.lastUsedMs = isForClient ? this.nowMs : usedByReplicasMs;
+    if (typeof found !== 'number') found.usage.lastUsedMs = isForClient ? this.nowMs : usedByReplicasMs;
     return found;
   }
 
@@ -296,7 +294,7 @@ export class ShardReplicas implements PartitionSource {
   drop(row: PartitionRow, code: number, done: () => void): void {
     const partition = this.partitions.get(row);
     // Partitions that are open only for upkeep are closed by upkeep, and recovered whichever node leads.
-    if (partition === undefined || !partition.isNamed || this.isClosing) {
+    if (partition === undefined || !partition.usage.isRequested || this.isClosing) {
       done();
       return;
     }
@@ -362,7 +360,7 @@ export class ShardReplicas implements PartitionSource {
     this.closedHere.delete(removed.row);
     this.unrecovered.delete(removed.row);
     partition?.forget(code);
-    for (const { identity, published } of this.closing) if (identity.row === removed.row) published.isForgotten = true;
+    for (const { identity, published } of this.closing) if (identity.row === removed.row) published.forget();
     const name = partitionDirectoryName(removed.topic, removed.partition);
     this.names.run(name, (release) => {
       const disk = partition?.disk ?? directory?.disk;
@@ -427,7 +425,7 @@ export class ShardReplicas implements PartitionSource {
 
   private make(row: PartitionRow): Partition {
     const { metadata, host } = this.options;
-    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime);
+    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime, this.sleepers?.inheritedBy(row));
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));

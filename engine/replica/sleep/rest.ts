@@ -18,11 +18,9 @@ const longAgo = Number.NEGATIVE_INFINITY;
  * not fetch. Only a resting partition is closed. Times are on the clock that all threads share.
  */
 export class Rest {
-  isResting = false;
-  /** As a follower: the leader epoch in which the leader's last answer named the log's end as committed; or -1. */
-  levelEpoch = -1;
-  /** When the log was last seen to change, or the followers were last needed. */
-  neededMs = longAgo;
+  private isAsleep = false;
+  private caughtUpEpoch = -1;
+  private lastNeededMs = longAgo;
   private fetchedMs = longAgo;
   private seenEndOffset = -1;
   private seenStartOffset = -1;
@@ -33,10 +31,38 @@ export class Rest {
     this.partition = partition;
   }
 
+  get isResting(): boolean {
+    return this.isAsleep;
+  }
+
+  /** When the log was last seen to change, or the followers were last needed. */
+  get neededMs(): number {
+    return this.lastNeededMs;
+  }
+
+  /** Takes over `neededMs` from the shard that had the partition before. */
+  wasNeededAt(neededMs: number): void {
+    this.lastNeededMs = neededMs;
+  }
+
+  /** As a follower: the leader epoch in which the leader has reported the log end offset as committed, or -1. */
+  caughtUpIn(leaderEpoch: number): void {
+    this.caughtUpEpoch = leaderEpoch;
+  }
+
+  fallAsleep(): void {
+    this.isAsleep = true;
+  }
+
+  /** A follower has to fetch. */
+  wakeAsFollower(): void {
+    this.isAsleep = false;
+  }
+
   /** A new object rests until something needs other replicas. Without this call it never rests. */
   begin(keeper: RestKeeper): void {
     this.keeper = keeper;
-    this.isResting = true;
+    this.isAsleep = true;
   }
 
   /** Notes changes of the open log. A leader needs its followers for these, and for records that are not committed. */
@@ -45,7 +71,7 @@ export class Rest {
     const { hasChanged } = this;
     this.seenEndOffset = log.logEndOffset;
     this.seenStartOffset = log.logStartOffset;
-    if (hasChanged) this.neededMs = host.sharedMs();
+    if (hasChanged) this.lastNeededMs = host.sharedMs();
     if (hasChanged || log.highWatermark < log.logEndOffset) this.rouse();
   }
 
@@ -53,14 +79,14 @@ export class Rest {
   rouse(): void {
     const { partition } = this;
     if (partition.leadership === null) return;
-    this.neededMs = partition.host.sharedMs();
-    if (!this.isResting) return;
-    this.isResting = false;
+    this.lastNeededMs = partition.host.sharedMs();
+    if (!this.isAsleep) return;
+    this.isAsleep = false;
     this.keeper?.roused(partition);
   }
 
   get wasNeeded(): boolean {
-    return this.neededMs !== longAgo;
+    return this.lastNeededMs !== longAgo;
   }
 
   /** A follower's fetch has named the partition; `nowMs` is the shard's time. */
@@ -82,16 +108,16 @@ export class Rest {
   /** Whether the log is what its present leader has committed, no more and no less. */
   get isLevelAsFollower(): boolean {
     const { log, leaderEpoch, isStill } = this.partition;
-    return this.levelEpoch === leaderEpoch && isStill && log.highWatermark === log.logEndOffset;
+    return this.caughtUpEpoch === leaderEpoch && isStill && log.highWatermark === log.logEndOffset;
   }
 
   /** Whether the other replicas would not notice that the object is dropped. */
   get allowsClosing(): boolean {
     const { partition, keeper } = this;
-    if (!this.isResting || keeper === undefined || !partition.hasLog) return false;
+    if (!this.isAsleep || keeper === undefined || !partition.hasLog) return false;
     if (partition.isToLead || !partition.isStill) return false;
     // It may have rested early, and closing costs a flush.
-    if (partition.host.sharedMs() - this.neededMs < keeper.idleMs()) return false;
+    if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
     const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);
     const isFetched = partition.host.clock.monotonicMs() - this.fetchedMs < lingerMs;

@@ -3,6 +3,7 @@ import { sleepLimits } from '../../base/partition-limits.ts';
 import type { CallCursor } from '../../protocol/wake-calls.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
+import type { InheritedState } from '../partition-replication.ts';
 import type { ShardReplicas, ShardReplicasOptions } from '../shard-replicas.ts';
 import { BlankLeaders } from './blank-leaders.ts';
 import { Calls } from './calls.ts';
@@ -38,12 +39,14 @@ export class Sleepers implements RestKeeper {
     this.blank = new BlankLeaders(parts.metadata, parts.host);
   }
 
+  /** What the next object of a partition must know from the time when it was closed. */
+  inheritedBy(row: PartitionRow): InheritedState {
+    return { leadership: this.blank.leadershipOf(row), markersKnownSinceMs: this.lastMarkerMs };
+  }
+
   /** The partition has a new object, which has no role yet. */
   made(partition: Partition): void {
     partition.rest.begin(this);
-    partition.leadership = this.blank.leadershipOf(partition.identity.row);
-    // The last object knew when transactions had ended.
-    partition.ledSinceMs = this.lastMarkerMs;
   }
 
   /** The object of an idle partition is dropped. */
@@ -65,7 +68,7 @@ export class Sleepers implements RestKeeper {
 
   /** The partition fetches, at least until it has heard from its present leader. */
   follows({ identity, rest }: Partition): void {
-    rest.isResting = false;
+    rest.wakeAsFollower();
     this.calls.dismiss(identity.row);
     this.followers.opened(identity.row);
   }
@@ -142,7 +145,7 @@ export class Sleepers implements RestKeeper {
     const { identity, rest } = partition;
     rest.look();
     if (!rest.isResting && this.mayRest(partition)) {
-      rest.isResting = true;
+      rest.fallAsleep();
       this.parts.followers?.remove(identity.row);
     }
     if (partition.role !== 'leader') return;

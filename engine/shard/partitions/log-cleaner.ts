@@ -222,7 +222,7 @@ export class LogCleaner {
     const { clock, jobs } = this.options;
     const startedMs = clock.monotonicMs();
     partition.log.clean(plan, this.settings(), jobs, (report) => {
-      partition.published.end();
+      partition.logChanged('end');
       this.ended(partition, report, Math.round(clock.monotonicMs() - startedMs));
       next();
     });

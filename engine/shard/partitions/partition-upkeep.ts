@@ -5,7 +5,8 @@ import { upkeepLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
-import { type ShardReplicas, usedByReplicasMs } from '../../replica/shard-replicas.ts';
+import { usedByReplicasMs } from '../../replica/partition-usage.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
 /**
@@ -122,7 +123,7 @@ export class PartitionUpkeep {
    */
   private keepForRetries(partition: Partition): void {
     const isCrowded = this.replicas.liveCount > upkeepLimits.livePartitions;
-    if (!isCrowded && partition.log.producers.size > 0) partition.keptSinceMs = this.replicas.nowMs;
+    if (!isCrowded && partition.log.producers.size > 0) partition.usage.keptSinceMs = this.replicas.nowMs;
   }
 
   tick(): void {
@@ -232,7 +233,7 @@ export class PartitionUpkeep {
       } else {
         if (deleted > 0) {
           this.logger.info({ partition: partition.name, segments: deleted }, 'segments were deleted by retention');
-          partition.published.start();
+          partition.logChanged('start');
         }
         partition.published.retention();
       }
@@ -255,9 +256,9 @@ export class PartitionUpkeep {
     let [closes, lightCloses] = [0, 0];
     for (const partition of this.replicas.live()) {
       yield;
-      const isUsed = Math.max(partition.lastUsedMs, partition.keptSinceMs) > before;
+      const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
-      const isLight = partition.lastUsedMs === usedByReplicasMs && !partition.rest.wasNeeded;
+      const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.rest.wasNeeded;
       if (!this.replicas.dropIdle(partition, () => {})) continue;
       if (isLight) lightCloses += 1;
       else closes += 1;

@@ -60,7 +60,7 @@ export class ReplicaFetchers implements Followers {
   /** How many committed records are missing in the partition that is furthest behind. */
   maxLag(): number {
     let most = 0;
-    for (const { log } of this.following.values()) most = Math.max(most, log.partition.leaderLag);
+    for (const { log } of this.following.values()) most = Math.max(most, log.partition.replication.lag);
     return most;
   }
 

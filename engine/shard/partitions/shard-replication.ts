@@ -157,7 +157,7 @@ export class ShardReplication {
 
 function* shrinkIsrs(replicas: ShardReplicas): Generator<void> {
   for (const partition of replicas.live()) {
-    partition.shrinkIsr();
+    partition.replication.shrinkIsr();
     yield;
   }
 }

@@ -200,7 +200,7 @@ export class ShardTier {
       if (error !== null) logger.warn({ err: error, partition: partition.name }, 'retention failed');
       else if (segments > 0) {
         logger.info({ partition: partition.name, segments }, 'segments were deleted by retention');
-        partition.published.start();
+        partition.logChanged('start');
       }
     });
   }

@@ -69,7 +69,7 @@ export class LedPartition {
   readonly shared: SharedPartition;
   readonly leaderEpoch: number;
   readonly hasLog = true;
-  readonly ledSinceMs: number;
+  readonly markersKnownSinceMs: number;
   readonly validation = validation;
   readonly watches = new Watches();
   readonly name: string;
@@ -89,7 +89,7 @@ export class LedPartition {
     this.log = new LeaderLog(shared.batchesOfNext(random));
     this.#clock = clock;
     this.#random = random;
-    this.ledSinceMs = hasFollowed ? clock.monotonicMs() : 0;
+    this.markersKnownSinceMs = hasFollowed ? clock.monotonicMs() : 0;
     this.#waiting = new WaitingAppends(clock);
     this.#queue = new AppendQueue(this as unknown as AppendTarget, host as ReplicaHost);
     shared.handTo(this);

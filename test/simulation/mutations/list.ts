@@ -145,7 +145,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a record is acknowledged when its leader has it',
-    file: 'engine/replica/partition.ts',
+    file: 'engine/replica/partition-replication.ts',
     from: 'if (append.acks !== -1) append.succeed();',
     to: 'if (append.acks !== -2) append.succeed();',
     seeds: 200,

@@ -36,7 +36,7 @@ function partition() {
     hasLog: true,
     log,
     leaderEpoch: 1,
-    ledSinceMs: 0,
+    markersKnownSinceMs: 0,
     validation: config,
     appendError: () => 0,
     countAppended: () => {},
@@ -88,7 +88,7 @@ test('batches behind one that could not be verified wait until that comes again'
 test('batches that were verified before this node led again are verified once more, unless the transaction is open here', () => {
   const { target, write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
-  target.ledSinceMs = 300;
+  target.markersKnownSinceMs = 300;
   assert.equal(write(0, 200), errorCode.NOT_ENOUGH_REPLICAS, 'another leader may have written its marker since');
   assert.equal(write(0, 301), 0);
   assert.equal(write(size, 200), 0);

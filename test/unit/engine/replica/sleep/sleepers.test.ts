@@ -203,10 +203,10 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   await until(cluster, () => answer !== undefined, 'the deletion is answered');
   assert.deepEqual(answer, [0, 2]);
   await untilAsleep(cluster);
-  // As retention does, which tells nobody.
+  // As retention does, without a request.
   const partition = leader.partition(clusterTopic, 0);
   partition.log.deleteRecordsBefore(5);
-  partition.published.start();
+  partition.logChanged('start');
   await untilAsleep(cluster);
   for (const id of [1, 2, 3]) assert.equal(logOf(cluster, id).logStartOffset, 5);
 });

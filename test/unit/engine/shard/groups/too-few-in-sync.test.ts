@@ -56,7 +56,7 @@ class Replicated {
 
   /** The other replica has all that there is. */
   async copied(): Promise<void> {
-    this.partition.followerFetched(2, this.partition.log.logEndOffset, 0, -1);
+    this.partition.replication.followerFetched(2, this.partition.log.logEndOffset, 0, -1);
     await this.group.settle();
   }
 

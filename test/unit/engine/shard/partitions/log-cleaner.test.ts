@@ -99,7 +99,7 @@ test('records that replicas confirm late are cleaned even if nothing more is wri
   await look(group);
   assert.equal(cleanings, 0);
   const [partition] = [...group.shards[0]!.replicas.live()];
-  partition!.followerFetched(2, partition!.log.logEndOffset, 0, -1);
+  partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1);
   assert.equal(partition!.log.highWatermark, partition!.log.logEndOffset);
   await look(group);
   assert.equal(cleanings, 1);

@@ -1,0 +1,212 @@
+import { assert } from '../base/assert.ts';
+import type { NodeId } from '../base/brands.ts';
+import { errorCode } from '../protocol/errors.ts';
+import type { Append } from './append.ts';
+import { askForIsr } from './ask-for-isr.ts';
+import { type Assignment, Leadership } from './leadership.ts';
+import type { Partition } from './partition.ts';
+import { WaitingAppends } from './waiting-appends.ts';
+import { type DeletionDone, WaitingDeletions } from './waiting-deletions.ts';
+
+export type ReplicaRole = 'leader' | 'follower';
+
+/** What a new `Partition` takes over from an earlier object for the same replica, on this shard or another. */
+export interface InheritedState {
+  readonly leadership: Leadership | null;
+  readonly markersKnownSinceMs: number;
+}
+
+/**
+ * The role of one replica, its high watermark, and the requests that wait for followers.
+ *
+ * A replica begins as a follower without an epoch, and then is leader or follower as the metadata says. Invariants:
+ * - The leader epoch never decreases.
+ * - Once it has an epoch, it has a `leadership` only as the leader of a partition with other replicas.
+ * - An append with acks=all succeeds only when the high watermark has passed it.
+ */
+export class PartitionReplication {
+  private readonly partition: Partition;
+  private readonly unreplicated: WaitingAppends;
+  private readonly deletions: WaitingDeletions;
+  private currentRole: ReplicaRole = 'follower';
+  private epoch = -1;
+  private assignment: Assignment | null = null;
+  private followers: Leadership | null;
+  /** The partition had no other replica when this node last led it. */
+  private isAlone = false;
+  private markersKnownMs: number;
+  private lagCount = 0;
+
+  constructor(partition: Partition, inherited?: InheritedState) {
+    this.partition = partition;
+    this.unreplicated = new WaitingAppends(partition.host.clock);
+    this.deletions = new WaitingDeletions(partition.host.clock, () => this.lowWatermark);
+    this.followers = inherited?.leadership ?? null;
+    this.markersKnownMs = inherited?.markersKnownSinceMs ?? 0;
+  }
+
+  get role(): ReplicaRole {
+    return this.currentRole;
+  }
+
+  get leaderEpoch(): number {
+    return this.epoch;
+  }
+
+  /** The state of the followers, if this node leads and there are any. */
+  get leadership(): Leadership | null {
+    return this.followers;
+  }
+
+  /** See `AppendTarget.markersKnownSinceMs`. */
+  get markersKnownSinceMs(): number {
+    return this.markersKnownMs;
+  }
+
+  /** As a follower: how many committed records are missing here, according to the leader's last response. */
+  get lag(): number {
+    return this.lagCount;
+  }
+
+  get hasWaitingRequests(): boolean {
+    return !this.unreplicated.isEmpty || !this.deletions.isEmpty;
+  }
+
+  /** Returns whether the role or the epoch is new. `beginTerm` follows as soon as the log is open. */
+  becomeLeader(assignment: Assignment): boolean {
+    assert(assignment.leaderEpoch >= this.epoch, 'partition: the leader epoch must not decrease');
+    const { host } = this.partition;
+    const isNew = this.currentRole !== 'leader' || assignment.leaderEpoch > this.epoch;
+    const hasFollowed = this.currentRole === 'follower' && this.epoch >= 0;
+    if (hasFollowed) this.markersKnownMs = host.sharedMs();
+    this.currentRole = 'leader';
+    this.epoch = assignment.leaderEpoch;
+    this.assignment = assignment;
+    this.isAlone = assignment.replicas.length === 1;
+    const { nodeId, brokers, lagTimeMaxMs } = host.replication;
+    this.followers = this.isAlone ? null : (this.followers ?? new Leadership(nodeId, brokers, lagTimeMaxMs));
+    return isNew;
+  }
+
+  beginTerm(): void {
+    const { log, host } = this.partition;
+    assert(this.assignment !== null, 'partition: a leader has an assignment');
+    log.assignEpoch(this.epoch);
+    this.followers?.assign(this.assignment, log.nextOffset, host.clock.monotonicMs());
+    this.advanceHighWatermark();
+  }
+
+  /** Returns whether the role or the epoch is new. */
+  becomeFollower(leaderEpoch: number): boolean {
+    assert(leaderEpoch >= this.epoch, 'partition: the leader epoch must not decrease');
+    const isNew = this.currentRole !== 'follower' || leaderEpoch > this.epoch;
+    this.lagCount = 0;
+    this.currentRole = 'follower';
+    this.epoch = leaderEpoch;
+    this.assignment = null;
+    this.followers = null;
+    return isNew;
+  }
+
+  /** This replica stops serving in its role: the requests that wait for followers fail with `code`. */
+  failWaiting(code: number): void {
+    this.lagCount = 0;
+    this.unreplicated.failAll(code);
+    this.deletions.failAll(code);
+  }
+
+  /** As a follower: a fetch response of the leader in `leaderEpoch` had this high watermark and log start offset. */
+  leaderResponded(leaderEpoch: number, highWatermark: number, logStartOffset: number): void {
+    const { partition } = this;
+    const { log } = partition;
+    const before = log.highWatermark;
+    log.setHighWatermark(Math.min(highWatermark, log.logEndOffset));
+    this.lagCount = Math.max(0, highWatermark - log.logEndOffset);
+    partition.rest.caughtUpIn(highWatermark === log.logEndOffset ? leaderEpoch : -1);
+    const start = Math.min(logStartOffset, log.highWatermark);
+    if (start > log.logStartOffset && log.deleteRecordsBefore(start)) partition.logChanged('start');
+    partition.logChanged('end');
+    if (log.highWatermark > before) partition.watches.tell();
+  }
+
+  /** A follower fetches from `offset` on. Returns 0, or the error code for its response. */
+  followerFetched(id: NodeId, offset: number, logStartOffset: number, brokerEpoch: number): number {
+    const { followers } = this;
+    const { log, host } = this.partition;
+    const nowMs = host.clock.monotonicMs();
+    if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
+      return errorCode.NOT_LEADER_OR_FOLLOWER;
+    }
+    if (followers.expansion(id, log.highWatermark) !== null) this.askForIsr();
+    this.advanceHighWatermark();
+    this.deletions.check();
+    return 0;
+  }
+
+  /** Removes replicas from the ISR that have lagged for too long. To be called periodically. */
+  shrinkIsr(): void {
+    const { followers, partition } = this;
+    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.rest.isResting) return;
+    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null) this.askForIsr();
+  }
+
+  /** Calls `done` when no live replica has records below `offset`. */
+  awaitDeletion(offset: number, timeoutMs: number, done: DeletionDone): void {
+    if (this.currentRole !== 'leader') done(errorCode.NOT_LEADER_OR_FOLLOWER, -1);
+    else this.deletions.add(offset, timeoutMs, done);
+  }
+
+  /** The batches are in the log. `offlineCode` is 0 unless the partition has gone offline meanwhile. */
+  written(appends: readonly Append[], offlineCode: number): void {
+    if (this.currentRole !== 'leader') {
+      // This node stopped leading meanwhile, so the new leader decides whether they stay. Without other replicas they do.
+      for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
+      if (this.isAlone) this.advanceHighWatermark();
+      else this.partition.logChanged('end');
+      return;
+    }
+    if (this.followers === null) {
+      this.advanceHighWatermark();
+      for (const append of appends) append.succeed();
+      return;
+    }
+    for (const append of appends) {
+      if (append.acks !== -1) append.succeed();
+      // An offline partition serves no followers, so the batch would never be replicated.
+      else if (offlineCode !== 0) append.fail(offlineCode);
+      else this.unreplicated.add(append);
+    }
+    this.advanceHighWatermark();
+    this.partition.followerWatches.tell();
+  }
+
+  /** Commits the records that all in-sync replicas have; without other replicas, all written records. */
+  advanceHighWatermark(): void {
+    const { followers, partition } = this;
+    const { log } = partition;
+    const before = log.highWatermark;
+    let code = 0;
+    if (followers === null) log.setHighWatermark(log.logEndOffset);
+    else {
+      const { minInsyncReplicas } = partition;
+      const nowMs = partition.host.clock.monotonicMs();
+      log.setHighWatermark(followers.highWatermark(log.logEndOffset, before, minInsyncReplicas, nowMs));
+      const isEnough = followers.maximalIsr.length >= followers.effectiveMinIsr(minInsyncReplicas);
+      if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+    }
+    partition.logChanged('end');
+    if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
+    if (log.highWatermark > before) partition.watches.tell();
+  }
+
+  /** No live replica has records below it, and neither has a future log in another directory. */
+  private get lowWatermark(): number {
+    const { log, move } = this.partition;
+    const own = Math.min(log.logStartOffset, move?.logStartOffset ?? Number.POSITIVE_INFINITY);
+    return this.followers?.lowWatermark(own) ?? own;
+  }
+
+  private askForIsr(): void {
+    askForIsr(this.partition, this.partition.host, () => this.advanceHighWatermark());
+  }
+}

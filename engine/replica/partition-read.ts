@@ -1,0 +1,264 @@
+import type { LentRange } from '../base/disk.ts';
+import { atLeastOneBatch, fetchEntry } from '../base/fetch-entry.ts';
+import { type FetchReader, readsToLogEnd } from '../base/fetch-reader.ts';
+import { getWide } from '../base/words.ts';
+import { LogError } from '../log/log-error.ts';
+import type { ReadLocation } from '../log/reader.ts';
+import type { AbortedTransaction } from '../log/transaction-index.ts';
+import { errorCode } from '../protocol/errors.ts';
+import { abortedBytes, writeAborted } from './aborted-list.ts';
+import { evaluateEntry, readBound } from './evaluate-entry.ts';
+import { failEntry } from './fetch-entries.ts';
+import type { FetchMemory } from './fetch-memory.ts';
+import type { Partition } from './partition.ts';
+import { copyVisible, partOf, type TierPage } from './tier.ts';
+
+/** How often a look-up is repeated because a segment was replaced before the read. */
+const mostTries = 4;
+
+/** In place of a chunk: the records are sent from their file. */
+export const lentChunk = -0x80000000;
+
+/** Who can send records from their files. */
+export type FileSender = 'none' | 'thisThread' | 'otherThread';
+
+/** Reads the records for the entries of one `FetchGroup`, partition by partition, into chunks or as ranges of files. */
+export class PartitionReads {
+  /** Something was not read because there was no memory. */
+  isStarved = false;
+  /** A read failed, and its entry has the error. */
+  hasFailed = false;
+  isCancelled = false;
+  private readonly words: Int32Array;
+  private readonly reader: FetchReader;
+  private readonly memory: FetchMemory;
+  private readonly isOfFollower: boolean;
+  /** The memory that was taken since `begin`. */
+  private takenBytes = 0;
+  /** Ranges of files that are sent directly, by entry; undefined if the connection cannot do that. */
+  private readonly lent: Map<number, LentRange> | undefined;
+  private readonly sharesFiles: boolean;
+
+  constructor(words: Int32Array, reader: FetchReader, memory: FetchMemory, sendsFiles: FileSender) {
+    this.words = words;
+    this.reader = reader;
+    this.memory = memory;
+    this.isOfFollower = reader.replicaId >= 0;
+    this.lent = sendsFiles === 'none' ? undefined : new Map();
+    this.sharesFiles = sendsFiles === 'otherThread';
+  }
+
+  /** All entries are about to be read, perhaps for the second time. */
+  begin(): void {
+    this.isStarved = false;
+    this.takenBytes = 0;
+  }
+
+  /** Reads the entry at `at` up to its budget. */
+  readOne(at: number, partition: Partition, finished: () => void, tries = mostTries): void {
+    const { words, memory } = this;
+    // Budgets come from an earlier look; the answer contains the state at the time of the read.
+    const page = evaluateEntry(this.words, at, partition, this.reader);
+    const dealt = words[at + fetchEntry.budget]!;
+    const minOneBatch = (dealt & atLeastOneBatch) !== 0;
+    const wanted = Math.min(dealt & ~atLeastOneBatch, words[at + fetchEntry.maxBytes]!, memory.largestChunkBytes);
+    const readable = words[at + fetchEntry.readable]! > 0 && words[at + fetchEntry.errorCode] === 0;
+    if (!readable || words[at + fetchEntry.divergingEpoch] !== -1 || (wanted === 0 && !minOneBatch)) {
+      finished();
+      return;
+    }
+    const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
+    if (page !== null) {
+      this.readPage(at, partition, page, fetchOffset, wanted, minOneBatch);
+      finished();
+      return;
+    }
+    const { log } = partition;
+    const bound = readBound(partition, this.reader);
+    // Records that are not committed may be cut away and replaced while their pages wait in a socket, so they are not
+    // sent from files.
+    const committed = Math.min(bound, log.highWatermark);
+    const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
+    const mayLend = this.lent !== undefined && isCommitted && partition.delays === null;
+    log.locate(fetchOffset, wanted, mayLend ? committed : bound, minOneBatch, (error, location) => {
+      if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
+        this.readOne(at, partition, finished, tries - 1);
+      } else if (error !== null) {
+        this.failRead(at, partition, error, finished);
+      } else if (location.status !== 'found') {
+        // Retention has passed the offset since the look above. The records may still be in the tier.
+        if (location.status === 'out-of-range') evaluateEntry(this.words, at, partition, this.reader);
+        finished();
+      } else {
+        // If the segment was replaced or deleted since the look-up, the records are looked up again.
+        const again = tries > 1 ? () => this.readOne(at, partition, finished, tries - 1) : undefined;
+        const read = () =>
+          this.readLocated(at, partition, location, location.lengthBytes, minOneBatch, finished, again);
+        if (!mayLend) read();
+        else
+          log.lend(location, minOneBatch, (range, nextOffset) => {
+            const isUsable = range !== null && (!this.sharesFiles || range.share?.() === true);
+            if (!isUsable) {
+              range?.giveBack();
+              read();
+            } else if (this.take(at, partition, range))
+              this.tellAborted(at, partition, location, nextOffset, finished, again);
+            else finished();
+          });
+      }
+    });
+  }
+
+  private readPage(at: number, partition: Partition, page: TierPage, offset: number, most: number, minOne: boolean) {
+    const { memory, words } = this;
+    const part = partOf(page, offset, most, minOne);
+    const { length } = part.bytes;
+    if (length > memory.largestBatchBytes) failEntry(words, at, errorCode.MESSAGE_TOO_LARGE);
+    if (length === 0 || length > memory.largestBatchBytes || this.isCancelled) return;
+    const chunk = this.allocate(length, minOne);
+    if (chunk === -1) return;
+    const target = memory.view(chunk, length);
+    const isRaw = readsToLogEnd(this.reader);
+    if (isRaw) target.set(part.bytes);
+    words[at + fetchEntry.chunk] = chunk;
+    words[at + fetchEntry.length] = isRaw
+      ? length
+      : copyVisible(page, part, offset, target, partition.host.checksum, this.reader.exposesControlRecords);
+    if (this.reader.readCommitted && !this.putAborted(at, part.aborted)) this.giveBack(at);
+    else partition.host.tier?.served(partition, page, part.nextOffset);
+  }
+
+  /** A chunk for records, or -1. */
+  private allocate(bytes: number, minOneBatch: boolean): number {
+    const { memory } = this;
+    const mayTake = this.takenBytes === 0 || minOneBatch || this.isOfFollower || this.takenBytes < memory.shareBytes;
+    const chunk = mayTake ? memory.allocate(bytes, this.isOfFollower) : -1;
+    if (chunk === -1) this.isStarved = true;
+    else this.takenBytes += memory.sizeOf(chunk);
+    return chunk;
+  }
+
+  /** The records stay in their file. */
+  private take(at: number, partition: Partition, range: LentRange): boolean {
+    if (this.isCancelled) {
+      range.giveBack();
+      return false;
+    }
+    const { words } = this;
+    words[at + fetchEntry.chunk] = lentChunk;
+    words[at + fetchEntry.length] = range.lengthBytes;
+    this.lent!.set(at, range);
+    if (this.isOfFollower) partition.throttle.sent(range.lengthBytes);
+    return true;
+  }
+
+  /**
+   * A read_committed consumer skips the records of aborted transactions itself, but must be told about these
+   * transactions.
+   */
+  private tellAborted(
+    at: number,
+    partition: Partition,
+    location: ReadLocation,
+    nextOffset: number,
+    finished: () => void,
+    again: (() => void) | undefined,
+  ): void {
+    const { log } = partition;
+    if (!this.reader.readCommitted || !log.mayHaveAborts) {
+      finished();
+      return;
+    }
+    log.abortedAmong(location, nextOffset, (error, aborted) => {
+      if (error === null && this.putAborted(at, aborted)) {
+        finished();
+        return;
+      }
+      this.giveBack(at);
+      if (error instanceof LogError && error.reason === 'gone' && again !== undefined && !this.isCancelled) again();
+      else if (error !== null) this.failRead(at, partition, error, finished);
+      else finished();
+    });
+  }
+
+  /** False: there was no memory for them. */
+  private putAborted(at: number, aborted: readonly AbortedTransaction[]): boolean {
+    if (aborted.length === 0) return true;
+    const { memory, words } = this;
+    const bytes = abortedBytes(aborted.length);
+    const chunk = bytes > memory.largestChunkBytes ? -1 : memory.allocate(bytes, false);
+    if (chunk === -1) {
+      this.isStarved = true;
+      return false;
+    }
+    writeAborted(memory.view(chunk, bytes), aborted);
+    words[at + fetchEntry.abortedChunk] = chunk;
+    words[at + fetchEntry.abortedCount] = aborted.length;
+    return true;
+  }
+
+  /** Gives back what was read for the entry at `at`, because it will not be answered. */
+  private giveBack(at: number): void {
+    const chunk = this.words[at + fetchEntry.chunk]!;
+    if (chunk === lentChunk) this.lentFor(at).giveBack();
+    else this.memory.release(chunk);
+    this.words[at + fetchEntry.chunk] = -1;
+    this.words[at + fetchEntry.length] = 0;
+  }
+
+  /** The range lent for the entry at `at`. The caller must give it back. */
+  lentFor(at: number): LentRange {
+    return this.lent!.get(at)!;
+  }
+
+  private readLocated(
+    at: number,
+    partition: Partition,
+    location: ReadLocation,
+    bytes: number,
+    minOneBatch: boolean,
+    finished: () => void,
+    again: (() => void) | undefined,
+  ): void {
+    const { memory, words } = this;
+    const chunk = this.allocate(Math.min(bytes, memory.largestBatchBytes), minOneBatch);
+    if (chunk === -1) {
+      finished();
+      return;
+    }
+    const target = memory.view(chunk, Math.min(bytes, memory.largestBatchBytes));
+    partition.log.readInto(location, target, (error, result) => {
+      if (error === null && result.lengthBytes > 0 && !this.isCancelled) {
+        words[at + fetchEntry.chunk] = chunk;
+        const delays = readsToLogEnd(this.reader) ? null : partition.delays;
+        const { lengthBytes } = result;
+        words[at + fetchEntry.length] =
+          delays?.hide(target, lengthBytes, location.fetchOffset, this.reader.exposesControlRecords) ?? lengthBytes;
+        if (this.isOfFollower) partition.throttle.sent(result.lengthBytes);
+        this.tellAborted(at, partition, location, result.nextOffset, finished, again);
+        return;
+      }
+      memory.release(chunk);
+      const isGone = error instanceof LogError && error.reason === 'gone';
+      if (isGone && again !== undefined && !this.isCancelled) {
+        again();
+      } else if (error !== null) {
+        this.failRead(at, partition, error, finished);
+      } else if (result.requiredBytes > bytes && minOneBatch && !this.isCancelled) {
+        const { requiredBytes } = result;
+        if (requiredBytes > memory.largestBatchBytes) failEntry(this.words, at, errorCode.MESSAGE_TOO_LARGE);
+        const larger = { ...location, lengthBytes: requiredBytes, endOffset: -1 };
+        if (requiredBytes > memory.largestBatchBytes) finished();
+        else this.readLocated(at, partition, larger, requiredBytes, true, finished, again);
+      } else {
+        finished();
+      }
+    });
+  }
+
+  private failRead(at: number, partition: Partition, error: Error, finished: () => void): void {
+    failEntry(this.words, at, partition.readFailed(error));
+    this.hasFailed = true;
+    finished();
+  }
+}

@@ -90,6 +90,8 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   const count = Math.min(countDeletable(state, nowMs), state.segments.length - 1);
   if (count <= 0) return done(null, 0);
   assert(state.segments[count].baseOffset <= state.highWatermark, 'retention must delete only committed records');
+  const isSafe = state.segments[count].baseOffset <= Math.max(state.highestTieredOffset + 1, state.logStartOffset);
+  assert(isSafe || !isCopied(state.config), 'local retention must not pass the highest tiered offset');
   const doomed = state.segments.splice(0, count);
   // All are marked first, so that no look-up uses a position in a segment that is about to be renamed.
   for (const segment of doomed) segment.isGone = true;

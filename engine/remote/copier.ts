@@ -8,7 +8,7 @@ import type { Link } from './link.ts';
 import { changeEvent } from './metadata-records.ts';
 import { Pace } from './pace.ts';
 import type { Remover } from './remover.ts';
-import { type RemoteSegment, segmentState } from './segment-metadata.ts';
+import { type RemoteSegment, segmentState, withState } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
 import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
@@ -19,13 +19,19 @@ export interface Attempt {
   current: RemoteSegment | null;
 }
 
-/** The leader or the segment changed under a copy. That is no failure. */
+/** The leader or the segment changed during an upload. This does not count as a failure. */
 class Overtaken extends Error {}
 
 /** A long copy asks this often whether its broker still leads. */
 const confirmEveryMs = 5000;
 
-/** Copies segments to the tier: announces each in the catalogue, writes its objects, and then marks it as finished. */
+/**
+ * Uploads segments to tiered storage: it publishes `copyStarted`, writes the objects, and publishes `copyFinished`.
+ * Invariants:
+ * - No object is written before its segment is in the catalogue, so no object is ever orphaned.
+ * - `copyFinished` is published only after every object was found in the store, and this broker has confirmed that it
+ *   still leads.
+ */
 export class Copier {
   private readonly parts: TierParts;
   private readonly remover: Remover;
@@ -67,7 +73,7 @@ export class Copier {
     counts.add(started.topic, 'copyRequests');
     const writing = Watchdog.watch(clock, (watchdog) => this.write(link, view, sealed, started, watchdog));
     const finished = await writing.catch(async (error: unknown) => {
-      // A newer leader has deleted the segment, and nobody else knows of objects that arrived after that.
+      // If a newer leader has deleted the segment, only this broker knows of the objects that it wrote after that.
       const state = this.stateOf(started);
       if (state === undefined || state === segmentState.deleteStarted) await this.abandon(started, attempt);
       throw error;
@@ -104,8 +110,13 @@ export class Copier {
     if (customMetadata !== null && customMetadata.length > settings().number(limit)) {
       throw new Error(`the store's metadata for a segment has ${customMetadata.length} bytes, more than ${limit}`);
     }
-    const finished = { ...started, customMetadata, state: segmentState.copyFinished, eventTimestampMs: clock.wallMs() };
-    // The copy on disk may be deleted once the segment is finished, so the store's word is not enough.
+    const finished = withState(
+      { ...started, customMetadata },
+      segmentState.copyFinished,
+      started.brokerId,
+      clock.wallMs(),
+    );
+    // The local segment may be deleted once this one is finished, so a successful upload is verified.
     for (const key of store.keysOf(finished)) {
       if ((await store.objects.head(key, watchdog)) !== null) continue;
       throw new StoreError('damaged', `${store.objects.address}${key} was written, but is not there`);
@@ -181,7 +192,8 @@ export class Copier {
     let confirmedMs: number | undefined;
     try {
       for await (const piece of readSegment(sealed)) {
-        // The first answer also says that the open file is the one that was described, and not its cleaned successor.
+        // The first confirmation also proves that the open file is the segment that was described, and not a compacted
+        // replacement.
         if (confirmedMs === undefined || clock.monotonicMs() - confirmedMs > confirmEveryMs) {
           if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term))) throw new Overtaken();
           confirmedMs = clock.monotonicMs();

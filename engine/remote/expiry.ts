@@ -5,8 +5,8 @@ import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 
 /**
- * The last offset up to which the tier has the log's records; -1 if it has none. A gap among the records on disk ends
- * it, so they are neither deleted nor left out of the next copy.
+ * The highest offset up to which tiered storage has the records of this log; -1 if it has none. It stops at a gap
+ * within the local log, so the records of the gap are neither deleted locally nor skipped by the next upload.
  */
 export function tieredThrough(catalogue: PartitionCatalogue | undefined, view: LogView): number {
   if (catalogue === undefined) return -1;
@@ -55,9 +55,9 @@ export function retainedFrom(
 }
 
 /**
- * Segments that no reader needs: those before the log start, those of a history that was lost before the log's first
- * epoch, those whose records another segment has too, and those whose deletion has begun. Unfinished copies are not
- * among them.
+ * The segments that can be deleted: those below the log start offset, those of a lineage that ended before the first
+ * epoch of the log, those that another segment covers, and those whose deletion has begun. Unfinished uploads are not
+ * included.
  */
 export function unneededSegments(catalogue: PartitionCatalogue, view: LogView): ListedSegment[] {
   const firstEpoch = view.logStartOffset > 0 ? (view.epochs[0]?.epoch ?? -1) : -1;
@@ -70,7 +70,7 @@ export function unneededSegments(catalogue: PartitionCatalogue, view: LogView): 
       unneeded.push(segment);
       continue;
     }
-    // The rest of a segment that another history continues may be needed after the next unclean election.
+    // A segment that diverges from this log is kept: it may be needed after the next unclean leader election.
     if (agreedEndOffset(segment, view) !== segment.endOffset) continue;
     if (widest !== undefined && segment.endOffset <= widest.endOffset) unneeded.push(segment);
     else {

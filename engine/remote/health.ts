@@ -1,3 +1,4 @@
+import { InvariantError } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { StoreError } from '../base/object-store.ts';
@@ -18,7 +19,7 @@ interface Failure {
   readonly message: string;
 }
 
-/** What fails at present, and why. It writes the log for that, a line a minute at most. */
+/** Tracks which kinds of work are failing, and why. It logs at most one line a minute for each kind. */
 export class TierHealth {
   private readonly clock: Clock;
   private readonly logger: Logger;
@@ -32,6 +33,8 @@ export class TierHealth {
 
   /** `subject`: the partition, if the failure may concern only one. */
   failed(work: TierWork, error: unknown, subject = ''): void {
+    // All work on the tier reports its errors here and retries, which must not hide a bug.
+    if (error instanceof InvariantError) throw error;
     const failures = this.failures.get(work) ?? new Map<string, Failure>();
     this.failures.set(work, failures);
     const lastMs = this.clock.wallMs();

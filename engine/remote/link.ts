@@ -20,7 +20,15 @@ export type LinkMessage =
 /** Beyond this many unanswered questions, more fail at once: the other side is stuck, or dead and not started again. */
 const mostPending = 10_000;
 
-/** One end. Its owner passes to `receive` what the other end sends, in order; a thread that is not there gets nothing. */
+/**
+ * One end of the link. Its owner passes the messages of the other end to `receive`, in order. Messages to a thread that
+ * is not running are lost.
+ *
+ *     new -> open -> connected -> closed
+ *
+ * When the other end restarts, all pending requests fail and the link is connected again. Every request completes
+ * exactly once, unless the other end is dead and never restarted.
+ */
 export class Link {
   /** Called when the other end is first heard, and whenever it has started again. */
   onConnected: () => void = () => {};
@@ -32,7 +40,7 @@ export class Link {
   private isOpen = false;
   private isUp = false;
 
-  /** `life`: differs for each start of this end, so that an answer to an earlier one is not taken for its own. */
+  /** `life` is unique for each start of this end, so that responses to an earlier incarnation are ignored. */
   constructor(life: string, send: (message: LinkMessage) => void) {
     this.life = life;
     this.send = send;
@@ -80,7 +88,7 @@ export class Link {
   }
 
   receive(message: LinkMessage): void {
-    // The other end fails such a question when it hears that this one has started.
+    // Requests that arrive before `open` are dropped. The other end fails them when it gets the `hello` of this one.
     if (!this.isOpen) return;
     if (message.kind === 'ask') {
       this.answer(message.id, message.service, message.question);

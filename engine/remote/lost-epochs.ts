@@ -29,7 +29,7 @@ export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: Know
   return found.reverse();
 }
 
-/** The log as reads must see it. Only a leader takes its lost epochs back, and not before its next round. */
+/** The log with its lost epochs, for reads. The log itself gets them back only on a leader, in its next round. */
 export function withLostEpochs<Log extends KnownEpochs>(catalogue: PartitionCatalogue | undefined, log: Log): Log {
   const lost = lostEpochs(catalogue, log);
   const last = lost.at(-1);

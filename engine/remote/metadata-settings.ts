@@ -1,4 +1,4 @@
-/** The keys of Apache Kafka's TopicBasedRemoteLogMetadataManager, which stand behind `rlmm.config.`. */
+/** The properties of Apache Kafka's TopicBasedRemoteLogMetadataManager, which take the prefix `rlmm.config.`. */
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 import type { MetadataTopicShape } from './metadata-topic.ts';

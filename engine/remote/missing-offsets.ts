@@ -16,7 +16,9 @@ export function overlap(a: InclusiveRange, b: InclusiveRange): boolean {
   return a.startOffset <= b.endOffset && b.startOffset <= a.endOffset;
 }
 
-/** The log start that deletions prove: a leader raises its log start before it deletes a segment. */
+/**
+ * The lower bound for the log start offset that deleted segments imply: a leader raises it before it deletes a segment.
+ */
 export function provenLogStart(deleted: readonly InclusiveRange[], logStartOffset: number): number {
   const range = deleted.find(
     ({ startOffset, endOffset }) => startOffset <= logStartOffset && logStartOffset <= endOffset,

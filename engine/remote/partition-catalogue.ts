@@ -1,17 +1,17 @@
 import type { Uuid } from '../base/brands.ts';
 import { agreedEndOffset, type Lineage } from './lineage.ts';
-import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
+import { mayFollow, type RemoteSegment, segmentState, type TieredPartition } from './segment-metadata.ts';
 
 /** A segment in the catalogue. The object never changes: a new state is a new object. */
 export interface ListedSegment extends RemoteSegment {
-  /** The offset in `__remote_log_metadata` from which a reader learns all about it. */
+  /** The offset of its first needed event in `__remote_log_metadata`. */
   readonly recordOffset: number;
 }
 
 /** A finished segment, and the last offset that may be read from it. */
 export interface AgreedSegment {
   readonly segment: ListedSegment;
-  /** Less than the segment's own end offset if the log took another way there. */
+  /** Less than the end offset of the segment if the log diverges from it, after an unclean leader election. */
   readonly endOffset: number;
 }
 
@@ -26,7 +26,10 @@ export class PartitionCatalogue {
   /** By start offset. */
   private readonly sorted: ListedSegment[] = [];
   private readonly byId = new Map<Uuid, ListedSegment>();
-  /** Where the first record of a segment stands again. That counts when the second one has followed. */
+  /**
+   * For segments that are being rewritten (see `Trimmer`): the offset of the repeated `copyStarted` event. It becomes
+   * their `recordOffset` when the repeated `copyFinished` event follows.
+   */
   private readonly repeatedAt = new Map<Uuid, number>();
   /** No segment has covered more offsets; bounds the search among overlapping segments. */
   private widestSpan = 0;
@@ -56,8 +59,8 @@ export class PartitionCatalogue {
   }
 
   /**
-   * The finished segment of this history that has `offset`; after a gap, the first one behind it. The segment after the
-   * answer is `next(answer.endOffset + 1, lineage)`.
+   * The finished segment of this lineage that contains `offset`; if that lies in a gap, the first segment after it. To
+   * iterate, pass `endOffset + 1` of the result.
    */
   next(offset: number, lineage: Lineage): AgreedSegment | undefined {
     let best: AgreedSegment | undefined;
@@ -82,7 +85,10 @@ export class PartitionCatalogue {
     return highest;
   }
 
-  /** A segment that is known keeps its state: it was written again, so that older records can be deleted. */
+  /**
+   * Adds a segment. A known one keeps its state, because its event was only rewritten so that older records can be
+   * deleted.
+   */
   add(segment: RemoteSegment, recordOffset: number): void {
     const known = this.byId.get(segment.segmentId);
     if (known !== undefined) {
@@ -147,9 +153,4 @@ export class PartitionCatalogue {
 
 function bytesIfFinished({ state, sizeBytes }: RemoteSegment): number {
   return state === segmentState.copyFinished ? sizeBytes : 0;
-}
-
-function mayFollow(from: SegmentState, to: SegmentState): boolean {
-  if (to === segmentState.deleteFinished) return from === segmentState.deleteStarted;
-  return to !== segmentState.copyStarted && to >= from;
 }

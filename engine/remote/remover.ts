@@ -1,5 +1,11 @@
 import { changeEvent } from './metadata-records.ts';
-import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
+import {
+  type RemoteSegment,
+  type SegmentState,
+  segmentState,
+  type TieredPartition,
+  withState,
+} from './segment-metadata.ts';
 import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
 import { Watchdog } from './watchdog.ts';
@@ -7,7 +13,9 @@ import { Watchdog } from './watchdog.ts';
 /** The objects of this many segments are deleted before the catalogue is told, and other work gets a turn. */
 const segmentsAtOnce = 256;
 
-/** Deletes segments: marks them, removes their objects, and only then takes them out of the catalogue. */
+/**
+ * Deletes segments in three steps: it publishes `deleteStarted`, deletes the objects, and publishes `deleteFinished`.
+ */
 export class Remover {
   private readonly parts: TierParts;
   private readonly slots: Slots;
@@ -25,15 +33,15 @@ export class Remover {
     const { metadata, health } = this.parts;
     const name = nameOf(partition);
     try {
-      const unmarked = segments.filter(({ state }) => state !== segmentState.deleteStarted);
+      const unmarked = segments.filter(({ state }) => state < segmentState.deleteStarted);
       await metadata.publish(partition, this.changes(unmarked, segmentState.deleteStarted));
       const failures: unknown[] = [];
       const deleted: RemoteSegment[] = [];
       const deleteOne = async (segment: RemoteSegment): Promise<void> => {
-        // A store that refuses everything is not asked hundreds of times; one bad object does not stop the others.
+        // Give up early if the store fails every request, but do not let one bad object stop the others.
         if (failures.length > deleted.length + 2) return;
         await this.deleteObjects(segment).then(
-          () => deleted.push(segment),
+          () => deleted.push({ ...segment, state: segmentState.deleteStarted }),
           (error) => failures.push(error),
         );
       };
@@ -65,6 +73,6 @@ export class Remover {
 
   private changes(segments: readonly RemoteSegment[], state: SegmentState) {
     const { nodeId: brokerId, clock } = this.parts;
-    return segments.map((segment) => changeEvent({ ...segment, state, brokerId, eventTimestampMs: clock.wallMs() }));
+    return segments.map((segment) => changeEvent(withState(segment, state, brokerId, clock.wallMs())));
   }
 }

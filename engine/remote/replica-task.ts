@@ -1,3 +1,4 @@
+import { assert } from '../base/assert.ts';
 import type { Uuid } from '../base/brands.ts';
 import type { Backlog } from '../log/sealed-segments.ts';
 import type { Attempt, Copier } from './copier.ts';
@@ -23,15 +24,18 @@ export interface Workers {
 }
 
 /**
- * The work for one tiered replica, one step after the other. Every replica learns how much of its log is in the tier;
- * a leader also expires segments and copies new ones. A round starts from what the log and the catalogue say, so it
- * continues whatever a crash or an earlier leader left undone.
+ * The work for one tiered replica, in rounds. Every replica learns how much of its log is in tiered storage; a leader
+ * also expires segments and uploads new ones. A round starts from the log and the catalogue alone, so it continues
+ * whatever a crash or an earlier leader left undone. Invariants:
+ * - One round runs at a time.
+ * - The log start offset is durably raised before the segments below it are deleted.
+ * - The upload that this task has in progress is never deleted as abandoned.
  */
 export class ReplicaTask {
   readonly partition: TieredPartition;
   /** Null unless the replica leads. */
   gauges: Gauges | null = null;
-  /** The replica led when it was last there. */
+  /** Whether the replica was the leader when it was last seen. */
   hasLed = false;
   private readonly link: Link;
   private readonly parts: TierParts;
@@ -40,6 +44,7 @@ export class ReplicaTask {
   /** When each unfinished copy that is not this task's was first seen. */
   private danglingSinceMs = new Map<Uuid, number>();
   private caughtUpEpoch = -1;
+  private isInRound = false;
 
   constructor(partition: TieredPartition, link: Link, parts: TierParts, workers: Workers) {
     this.partition = partition;
@@ -50,6 +55,16 @@ export class ReplicaTask {
 
   /** True if there is more to do at once. */
   async round(): Promise<boolean> {
+    assert(!this.isInRound, 'tiered storage: the rounds of a replica must not overlap');
+    this.isInRound = true;
+    try {
+      return await this.runRound();
+    } finally {
+      this.isInRound = false;
+    }
+  }
+
+  private async runRound(): Promise<boolean> {
     const { metadata, health } = this.parts;
     const { copier, remover, trimmer, looks } = this.workers;
     const view = await looks.run(() => this.link.call(services.look, this.partition));
@@ -81,7 +96,7 @@ export class ReplicaTask {
       health.worked('copy', nameOf(this.partition));
     }
     let doomed = this.doomed(view, missing);
-    // A broker that is cut off may not have read that a copy was finished.
+    // A broker whose catalogue lags may not have read the `copyFinished` event yet.
     if (doomed.some(({ state }) => state === segmentState.copyStarted)) {
       await metadata.catchUp(this.partition);
       doomed = this.doomed(view, missing);
@@ -126,7 +141,7 @@ export class ReplicaTask {
     );
     const sinceMs = new Map(dangling.map(({ segmentId }) => [segmentId, this.danglingSinceMs.get(segmentId) ?? nowMs]));
     this.danglingSinceMs = sinceMs;
-    // The record that finished a copy may be among those that the topic has lost.
+    // The `copyFinished` event of such a segment may be among those that the topic has lost.
     const mayBeNeeded = (segment: ListedSegment): boolean => missing.some((range) => overlap(range, segment));
     const abandoned = dangling.filter(
       (segment) => nowMs - sinceMs.get(segment.segmentId)! >= graceMs(this.parts) && !mayBeNeeded(segment),

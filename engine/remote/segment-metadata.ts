@@ -1,8 +1,20 @@
+import { assert } from '../base/assert.ts';
 import type { NodeId, TopicId, Uuid } from '../base/brands.ts';
 import { partitionKey } from '../base/partition-key.ts';
 import type { EpochStart } from '../log/epoch-checkpoint.ts';
 
-/** By their numbers in `__remote_log_metadata`. */
+/**
+ * The states of a segment in tiered storage, by their numbers in `__remote_log_metadata`.
+ *
+ *     copyStarted -> copyFinished -> deleteStarted -> deleteFinished
+ *     copyStarted -> deleteStarted
+ *
+ * Invariants:
+ * - The state only moves forward. This broker asserts that for the events that it writes (`withState`); events that it
+ *   reads and that go backwards are ignored.
+ * - Only a segment in `copyFinished` is read, or allows the local segment to be deleted.
+ * - Objects are deleted only after `deleteStarted` is committed.
+ */
 export const segmentState = { copyStarted: 0, copyFinished: 1, deleteStarted: 2, deleteFinished: 3 } as const;
 export type SegmentState = (typeof segmentState)[keyof typeof segmentState];
 
@@ -38,4 +50,20 @@ export interface RemoteSegment extends TieredPartition {
 /** A partition's key in maps. */
 export function tieredKey({ topicId, partition }: Omit<TieredPartition, 'topic'>): string {
   return partitionKey(topicId, partition);
+}
+
+export function mayFollow(from: SegmentState, to: SegmentState): boolean {
+  if (to === segmentState.deleteFinished) return from === segmentState.deleteStarted;
+  return to !== segmentState.copyStarted && to >= from;
+}
+
+/** The segment after a change of state that this broker has decided on. */
+export function withState(
+  segment: RemoteSegment,
+  state: SegmentState,
+  brokerId: NodeId,
+  eventTimestampMs: number,
+): RemoteSegment {
+  assert(mayFollow(segment.state, state), 'tiered storage: the state of a segment must only move forward');
+  return { ...segment, state, brokerId, eventTimestampMs };
 }

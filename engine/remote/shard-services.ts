@@ -38,7 +38,7 @@ export interface LogView extends Lineage {
 /** Null if the shard has no such replica now, or its log is offline. */
 export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
 
-/** Says up to where the log is in the tier, and with which leader epoch there; local retention follows. */
+/** Tells the shard the highest tiered offset and its leader epoch. Local retention may then delete up to there. */
 export const tellTiered: Service<Term & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
   name: 'tellTiered',
 };

@@ -5,7 +5,7 @@ import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import { fatesOf } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
-/** Segments that were seen before the controller's metadata had passed `imageOffset`. */
+/** Segments that were in the catalogue when the metadata log of the controller was at `imageOffset`. */
 interface Sighting {
   readonly segmentIds: ReadonlySet<Uuid>;
   readonly imageOffset: number;
@@ -23,11 +23,11 @@ export class Sweeper {
   private readonly lastLed = new Set<string>();
   private deletedSinceMs = new Map<string, number>();
   /**
-   * A broker whose metadata is behind does not know a new topic either. So a segment counts as unneeded only in an
-   * image that is as new as the controller's was after that segment was seen.
+   * To a broker with stale metadata, a new topic looks like a deleted one. So a segment is deleted only when the image
+   * of this broker has reached the offset that the controller had after the segment was seen.
    */
   private sightings = new Map<string, Sighting>();
-  /** The offset of the image that gave the last fates. */
+  /** The offset of the image in which the topics were last looked up. */
   private imageOffset = -1;
 
   constructor(parts: TierParts, remover: Remover) {

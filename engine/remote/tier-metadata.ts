@@ -37,7 +37,17 @@ const startGraceMs = 30_000;
 
 type PartitionName = Omit<TieredPartition, 'topic'>;
 
-/** This broker's copy of the catalogue. It changes only by what is read from the topic, own writes included. */
+/**
+ * The copy of the catalogue on this broker.
+ *
+ *     not started -> loading <-> loaded
+ *
+ * It loads again if records were deleted before it had read them, or if the topic was recreated. It can be closed in
+ * any state. Invariants:
+ * - The catalogue changes only by events that are read from the topic, including those that this broker wrote.
+ * - The catalogue is available only while it is loaded, so a segment never seems to be missing because it was not read
+ *   yet.
+ */
 export class TierMetadata {
   private readonly options: TierMetadataOptions;
   private loaded = new Catalogue();

@@ -20,7 +20,7 @@ export interface TierEnvironment extends RecordCodecs {
   readonly logger: Logger;
   readonly store: SegmentStore;
   readonly topic: MetadataTopic;
-  /** A buffer of this size has passed the thread and is garbage now. */
+  /** Reports that a buffer of this size is no longer used, so that garbage collection can be scheduled. */
   readonly spent?: (bytes: number) => void;
   /** The first `sizeBytes` of a segment's file. It is opened once, so a later rename does no harm. */
   readonly readSegment: (file: Pick<SealedSegment, 'root' | 'path' | 'sizeBytes'>) => ByteStream;
@@ -44,7 +44,7 @@ export function intervalMs({ settings }: Pick<TierParts, 'settings'>): number {
   return settings().number('remote.log.manager.task.interval.ms');
 }
 
-/** How long work that another broker may still be doing is left to it. */
+/** How long to wait before taking over work that another broker may still be doing. */
 export function graceMs(parts: TierParts): number {
   return Math.max(2000, 10 * intervalMs(parts));
 }

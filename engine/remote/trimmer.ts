@@ -4,9 +4,12 @@ import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
-/** A segment is written again when this many records follow it, and this many more for each segment that lives. */
+/** The events of a segment are rewritten when this many records follow them, plus this many for each live segment. */
 const slack = { records: 1000, perSegment: 8 } as const;
-/** Fewer records than the slack are deleted only this seldom. Kept for ever, each might hold a segment and its files. */
+/**
+ * Small numbers of records are deleted only at this interval. If they were never deleted, each could keep a local
+ * segment and its files alive.
+ */
 const fewRecordsMs = 180_000;
 /** One round writes at most this many segments of a partition again. */
 const repeatsAtOnce = 1000;
@@ -17,9 +20,9 @@ interface Usage {
 }
 
 /**
- * Keeps `__remote_log_metadata` from growing for ever. The leader of each of its partitions deletes the records before
- * the oldest one that is needed. So that one old segment does not hold all later records, its leader writes its two
- * records again; Apache Kafka's brokers load these like any others.
+ * Keeps `__remote_log_metadata` from growing without limit. The leader of each of its partitions deletes the records
+ * before the oldest one that is needed. One old segment would retain all later records, so the leader of its partition
+ * rewrites its two events at the end. Apache Kafka loads these like any others.
  */
 export class Trimmer {
   private readonly parts: TierParts;

@@ -16,8 +16,9 @@ const wrongState = (errorMessage: string): ShareOutcome => ({
 const notAcquired = wrongState('The offset cannot be acknowledged. The offset is not acquired.');
 
 /**
- * What a member's batches ask for, or why all of them are refused. StateChanges nothing. As in Apache Kafka, records below
- * the start offset count as acknowledged, whichever member finished them.
+ * Validates the acknowledgement batches of a member without changing anything. Returns the runs to apply, or the error
+ * for all of them. As in Apache Kafka, records below the start offset count as acknowledged, whichever member finished
+ * them.
  */
 export function checkAcknowledgements(
   spans: Spans,

@@ -7,19 +7,19 @@ export interface Demand {
   readonly memberId: string;
   readonly maxRecords: number;
   readonly batchSize: number;
-  /** No more than `maxRecords`. Otherwise batches and lots are not divided to meet that number. */
+  /** True: `maxRecords` is a hard limit (KIP-1206). False: whole batches are acquired, even if that exceeds it. */
   readonly isStrict: boolean;
   /** The bytes of the answer end before this offset. */
   readonly upTo: number;
 }
 
-/** Chooses the records for one fetch and locks them: first those that came back, then new ones. */
+/** Chooses and acquires the records for one fetch: first those that were released, then new ones. */
 export class Acquisition {
   private readonly spans: Spans;
   private readonly demand: Demand;
   private readonly batches: Batches;
   private readonly deliveryLimit: number;
-  /** Records with this many failed deliveries are suspected of harming their consumers. */
+  /** Records with this many failed deliveries are suspected of being poison records. */
   private readonly suspectFrom: number;
   private readonly dueMs: number;
   private readonly locked: Span[] = [];
@@ -45,7 +45,7 @@ export class Acquisition {
     return rangesOf(this.locked);
   }
 
-  /** False: nothing may be added to the answer. */
+  /** Acquires in-flight records that are available. False: the response must have no further records. */
   private takeKnown(): boolean {
     const { list } = this.spans;
     const { upTo } = this.demand;
@@ -60,8 +60,9 @@ export class Acquisition {
   }
 
   /**
-   * Takes the available records of a lot. Suspects travel without other lots, in parts that halve with each delivery,
-   * and each has its last delivery alone. So a poisoned record takes no other with it. False: they were suspects.
+   * Acquires the available records of a batch. Suspected poison records are delivered without other batches, in parts
+   * that halve with each attempt, and the last attempt is one record at a time. This way a poison record does not
+   * exhaust the attempts of its neighbours. Returns false if the batch had such records.
    */
   private takeLot(from: number, lot: Lot): boolean {
     const { list } = this.spans;
@@ -122,6 +123,8 @@ export class Acquisition {
     const { first, last } = span;
     for (const range of batches.hiddenBetween(first, last)) {
       for (const hidden of spans.between(...range)) {
+        // A gap may lie within a hidden batch.
+        if (hidden.state !== recordState.available) continue;
         spans.setState(hidden, recordState.archived);
         hidden.isChanged = true;
       }
@@ -138,7 +141,7 @@ export class Acquisition {
   }
 }
 
-/** Neighbours with the same lot and count become one range. */
+/** Merges adjacent spans of the same batch and delivery count into one range. */
 function rangesOf(locked: readonly Span[]): Acquired[] {
   const ranges: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = [];
   let before: Span | undefined;

@@ -70,7 +70,9 @@ export class Batches {
   }
 }
 
-/** The index of the first of the rising `lasts` that is `offset` or more; their number if there is none. */
+/**
+ * The index of the first element of the ascending `lasts` that is at least `offset`; `lasts.length` if there is none.
+ */
 function firstReaching(lasts: readonly number[], offset: number): number {
   let low = 0;
   let high = lasts.length;

@@ -13,7 +13,7 @@ import type { GivenUp } from './share-partition.ts';
 
 /** A shard inflates no more than this to copy a record. */
 const mostInflatedBytes = 32 * 1024 * 1024;
-/** These say where a letter is sent back to, so a producer must not be able to set them. */
+/** A replay uses these headers to find its target, so a producer must not be able to set them. */
 const ownHeaders: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), delayHeader.retryPlace]);
 
 /** A dead letter, or the record that it copies. */
@@ -21,7 +21,7 @@ export interface Letter {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
-  /** Is written instead if the letter is too large for its topic even when compressed. */
+  /** The fallback that is written if this one is too large for its topic even when compressed. */
   readonly withoutRecord?: Letter;
 }
 
@@ -31,7 +31,7 @@ export interface Origin {
   readonly partition: number;
 }
 
-/** The most that a letter takes in a batch. */
+/** An upper bound for the size of a dead letter in a batch. */
 export function letterBytes({ key, value, headers }: Letter): number {
   const ofHeaders = headers.reduce((sum, header) => sum + 10 + header.key.length + (header.value?.length ?? 0), 0);
   return 26 + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;

@@ -5,14 +5,17 @@ export interface ShareSettings {
   readonly maxLocks: number;
   readonly mayRenew: boolean;
   readonly readsCommitted: boolean;
-  /** Where a partition without state begins: at one of its ends, or this many milliseconds ago. */
+  /** Where a share partition without state begins: at the start or end of the log, or this many milliseconds ago. */
   readonly reset: 'earliest' | 'latest' | number;
   /** The pause after the first failed delivery; 0 for none. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
   /** Null: records that are given up are only archived. */
   readonly deadLetterTopic: string | null;
-  /** If not, a record is stored as available until its dead letter is written, and a new leader may deliver it again. */
+  /**
+   * Whether the state `archiving` may be stored. If not, a record is stored as available until its dead letter is
+   * written, and a new leader may deliver it again.
+   */
   readonly storesArchiving: boolean;
   readonly copiesDeadLetters: boolean;
 }

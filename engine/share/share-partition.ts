@@ -13,14 +13,14 @@ import type { Batches } from './batches.ts';
 import { pauseMs, type ShareSettings } from './settings.ts';
 import { isDone, mostOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
-/** What the share coordinator has yet to be told. */
+/** The changes that the share coordinator does not have yet. */
 export interface StateChanges {
   readonly startOffset: number;
   readonly deliveryCompleteCount: number;
   readonly stateBatches: readonly StateBatch[];
 }
 
-/** Records whose dead letters are due. */
+/** Records that are waiting to be written to the dead-letter topic. */
 export interface GivenUp {
   readonly first: number;
   readonly last: number;
@@ -29,15 +29,19 @@ export interface GivenUp {
 }
 
 /**
- * The records of one partition as one share group sees them (KIP-932). A change holds at once and is never taken back;
- * its caller stores `takeChanges` before it tells a member. Locks are not stored, so another leader begins without.
+ * The records of one partition as one share group sees them (KIP-932); `recordState` has their states and transitions.
+ * Invariants:
+ * - A record is acquired by at most one member, and only that member can acknowledge it.
+ * - A change takes effect at once and is never rolled back. The caller stores `takeChanges` before it responds to the
+ *   member.
+ * - Acquisition locks are not stored, so a new leader begins without any.
  */
 export class SharePartition {
   /** Monotonic: `expire` has nothing to do before this time. */
   nextDueMs = Number.POSITIVE_INFINITY;
   /** `takeChanges` has something new. */
   hasChanges = false;
-  /** The log has records that wait for their time. Their offsets are archived, and must not count as locks. */
+  /** The log has delayed records. Their offsets are archived, and must not count against the record lock limit. */
   hasDelayedRecords = false;
   private readonly spans: Spans;
   private readonly settings: () => ShareSettings;
@@ -47,7 +51,9 @@ export class SharePartition {
     this.settings = settings;
   }
 
-  /** Takes over the stored state. Pauses begin anew, unless `earlier`, a predecessor in memory, knows their ends. */
+  /**
+   * Loads the stored state. Backoffs start again, unless `earlier`, the previous object in memory, knows when they end.
+   */
   restore(batches: readonly StateBatch[], nowMs: number, earlier?: SharePartition): void {
     const { spans } = this;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
@@ -57,10 +63,12 @@ export class SharePartition {
         span.lot = { size: sizeOf(span) };
         if (deliveryState === recordState.archiving) {
           span.isRejected = deliveryCount < this.settings().deliveryLimit;
-          spans.setState(span, recordState.deadLetter);
+          spans.restoreState(span, recordState.deadLetter);
         } else if (deliveryState === recordState.acknowledged || deliveryState === recordState.archived) {
-          spans.setState(span, deliveryState);
-        } else this.comeBack(span, earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount), nowMs);
+          spans.restoreState(span, deliveryState);
+        } else if (span.state === recordState.available) {
+          this.comeBack(span, earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount), nowMs);
+        }
       }
     }
     spans.trim();
@@ -86,7 +94,7 @@ export class SharePartition {
     return spans.list.find(({ state }) => state === recordState.available)!.first;
   }
 
-  /** `batches` begin at `nextOffset` or before. */
+  /** Acquires records for one fetch. `batches` must begin at or before `nextOffset`. */
   acquire(demand: Demand, batches: Batches, nowMs: number): Acquired[] {
     const { spans } = this;
     const { deliveryLimit, lockMs } = this.settings();
@@ -111,7 +119,7 @@ export class SharePartition {
     spans.trim();
   }
 
-  /** Carries out all batches or none. `counted` is told each type with its number of records. */
+  /** Applies all acknowledgement batches or none. `counted` is called with each type and its number of records. */
   acknowledge(
     memberId: string,
     batches: readonly Acknowledgement[],
@@ -192,7 +200,7 @@ export class SharePartition {
     }
   }
 
-  /** The next changes include everything that the last ones may have had. */
+  /** The write may or may not have taken effect, so the next one includes every span that it could have had. */
   notStored(): void {
     for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span, true).deliveryCount > 0;
     this.hasChanges = true;
@@ -235,8 +243,9 @@ export class SharePartition {
   }
 
   /**
-   * How many new records may be handed out. As in Apache Kafka, every offset from the start on counts as a lock. With
-   * pauses the start stands still for long, and delayed records leave long gaps, so finished offsets do not count then.
+   * How many new records may be acquired. As in Apache Kafka, every in-flight offset counts against the record lock
+   * limit. With a redelivery backoff or with delayed records, however, the start offset stays behind for a long time,
+   * so finished offsets are not counted then.
    */
   private room(): number {
     const { start, end, doneCount } = this.spans;
@@ -245,7 +254,7 @@ export class SharePartition {
     return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, mostOffsets - (end - start));
   }
 
-  /** The limit may have been lowered since the records came back. */
+  /** The delivery count limit may have been lowered since the records were released. */
   private applyLimit(deliveryLimit: number): void {
     for (const span of this.spans.list) {
       if (span.state === recordState.available && span.deliveryCount >= deliveryLimit) this.giveUp(span, false);
@@ -284,7 +293,7 @@ export class SharePartition {
     return atMs;
   }
 
-  /** When the last pause among these records ends; undefined if they are not the ones that came back here. */
+  /** When the last backoff of these records ends; undefined if this object has them with another delivery count. */
   private pauseEndOf({ first, last, deliveryCount }: Span): number | undefined {
     const known = this.spans.between(first, last);
     if (known.length === 0 || known.some((span) => span.deliveryCount !== deliveryCount)) return undefined;

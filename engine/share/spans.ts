@@ -1,27 +1,65 @@
-/** The first five are those of KIP-932 and KIP-1191; the others exist only in memory. */
+import { assert } from '../base/assert.ts';
+
+/**
+ * The states of an in-flight record. The first five are those of KIP-932 and KIP-1191; the others exist only in memory.
+ *
+ *     available  -> acquired, paused, archiving, archived
+ *     acquired   -> available, acknowledged, archiving, archived
+ *     paused     -> available, archived
+ *     archiving  -> deadLetter
+ *     deadLetter -> archived
+ *
+ * `acknowledged` and `archived` are final.
+ */
 export const recordState = {
   available: 0,
   acquired: 1,
   acknowledged: 2,
-  /** Given up, and to become a dead letter once this state is stored. */
+  /** Rejected or out of delivery attempts. It goes to the dead-letter topic once this state is stored. */
   archiving: 3,
   archived: 4,
-  /** Available when its pause is over. */
+  /** In its redelivery backoff, after which it is available again. */
   paused: 5,
-  /** Stored as archiving: its dead letter may be written. */
+  /** The state `archiving` is stored, so the record may be written to the dead-letter topic. */
   deadLetter: 6,
 } as const;
 export type RecordState = (typeof recordState)[keyof typeof recordState];
 
-/** No record is handed out further from the start, even in a larger batch: the state must fit into one record. */
+const maskOf = (...states: RecordState[]): number => states.reduce<number>((mask, state) => mask | (1 << state), 0);
+
+/** For each state, a bit mask of the states that may follow it. */
+const successors: Readonly<Record<RecordState, number>> = {
+  [recordState.available]: maskOf(
+    recordState.acquired,
+    recordState.paused,
+    recordState.archiving,
+    recordState.archived,
+  ),
+  [recordState.acquired]: maskOf(
+    recordState.available,
+    recordState.acknowledged,
+    recordState.archiving,
+    recordState.archived,
+  ),
+  [recordState.acknowledged]: 0,
+  [recordState.archiving]: maskOf(recordState.deadLetter),
+  [recordState.archived]: 0,
+  [recordState.paused]: maskOf(recordState.available, recordState.archived),
+  [recordState.deadLetter]: maskOf(recordState.archived),
+};
+
+/** No record further than this from the start offset is acquired, so that the stored state fits into one record. */
 export const mostOffsets = 40_000;
 
-/** Records that were first handed out together. If they keep failing, ever smaller parts of them are handed out. */
+/**
+ * Records that were first acquired together. If their delivery keeps failing, they are redelivered in ever smaller
+ * parts.
+ */
 export interface Lot {
   readonly size: number;
 }
 
-/** Neighbouring records that are alike in everything. */
+/** A range of consecutive records with the same state, delivery count and owner. */
 export interface Span {
   first: number;
   last: number;
@@ -33,9 +71,9 @@ export interface Span {
   dueMs: number;
   /** Null before the first delivery. */
   lot: Lot | null;
-  /** A member gave the records up, before their deliveries ran out. */
+  /** A member rejected the records before they reached the delivery count limit. */
   isRejected: boolean;
-  /** It differs from what the share coordinator was told. */
+  /** The share coordinator does not have this state yet. */
   isChanged: boolean;
 }
 
@@ -47,7 +85,12 @@ export function sizeOf({ first, last }: Span): number {
   return last - first + 1;
 }
 
-/** The records from a share partition's start offset up to the first that was never handed out, without holes. */
+/**
+ * The in-flight records of a share partition, from its start offset up to the first offset that was never acquired.
+ * Invariants:
+ * - The spans are sorted and cover `start` to `end` without gaps, so the counts of all states add up to `end - start`.
+ * - `start` and `end` never decrease, and `start` passes only finished records.
+ */
 export class Spans {
   readonly list: Span[] = [];
   start: number;
@@ -87,6 +130,12 @@ export class Spans {
   }
 
   setState(span: Span, state: RecordState): void {
+    assert((successors[span.state] & (1 << state)) !== 0, 'share partition: illegal transition of a record state');
+    this.restoreState(span, state);
+  }
+
+  /** Sets a state that the share coordinator has stored. Stored batches may overlap, so any state may follow any other. */
+  restoreState(span: Span, state: RecordState): void {
     this.counts[span.state]! -= sizeOf(span);
     this.counts[state]! += sizeOf(span);
     span.state = state;
@@ -104,7 +153,7 @@ export class Spans {
     return low;
   }
 
-  /** Makes a span begin at `offset`, and returns its index. The part before it keeps the object. */
+  /** Splits a span so that one begins at `offset`, and returns its index. The earlier part keeps the object. */
   cut(offset: number): number {
     const index = this.indexOf(offset);
     const span = this.list[index];
@@ -129,9 +178,14 @@ export class Spans {
       count += 1;
     }
     if (count > 0) this.list.splice(0, count);
+    let total = 0;
+    for (const inState of this.counts) total += inState;
+    // Stored offsets may be too large for exact arithmetic.
+    const addsUp = total === this.end - this.start || this.end > Number.MAX_SAFE_INTEGER;
+    assert(addsUp, 'share partition: the counts of the record states must add up to the in-flight records');
   }
 
-  /** Joins finished neighbours, so that the list stays short while one record holds the start back. */
+  /** Merges adjacent finished spans, so that the list stays short while one record holds the start offset back. */
   joinDone(): void {
     const { list } = this;
     let length = 0;

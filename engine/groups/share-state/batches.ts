@@ -13,7 +13,7 @@ export function tidied(batches: readonly StateBatch[], startOffset: number): Sta
   return combined(tidied(batches.slice(0, half), startOffset), tidied(batches.slice(half), startOffset), startOffset);
 }
 
-/** Lays two lists of tidy batches over each other, in one pass, without the records below `startOffset`. */
+/** Merges two sorted lists of non-overlapping batches in one pass, without the records below `startOffset`. */
 export function combined(left: readonly StateBatch[], right: readonly StateBatch[], startOffset: number): StateBatch[] {
   const all: StateBatch[] = [];
   let [from, l, r] = [startOffset === -1 ? Number.NEGATIVE_INFINITY : startOffset, 0, 0];
@@ -43,7 +43,9 @@ function isBelow({ firstOffset, lastOffset }: StateBatch, from: number): boolean
   return lastOffset < from || lastOffset < firstOffset;
 }
 
-/** The last offset before the batch begins, or its own last one. */
+/**
+ * The last offset from `from` on at which nothing changes for this batch: the one before it begins, or its last one.
+ */
 function endOfPiece({ firstOffset, lastOffset }: StateBatch, from: number): number {
   return firstOffset > from ? firstOffset - 1 : lastOffset;
 }

@@ -7,7 +7,7 @@ import { appendErrorOf } from '../../protocol/append-errors.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type StateResult, type StateStep, shareKeyText, stateResult } from '../../protocol/share-state.ts';
 import type { StateRecord } from './records.ts';
-import { type ShareState, stateAfter } from './state.ts';
+import { assertFollows, type ShareState, stateAfter } from './state.ts';
 import { decideStep, repeated, type StepDecision } from './steps.ts';
 
 export interface ShareStateConfig {
@@ -55,9 +55,15 @@ interface Batch {
 const batchBytes = 128 * 1024;
 
 /**
- * The share coordinator of one partition of `__share_group_state`. It writes one batch at a time; steps that arrive
- * meanwhile are decided and written together afterwards. States change, and callers are answered, when the batch is
- * committed.
+ * The share coordinator for one partition of `__share_group_state`.
+ *
+ *     loading -> idle <-> writing
+ *
+ * Loading ends when all replayed records are known to be committed. If that or a write takes too long, the machine is
+ * late, and rejects requests until the outcome is known. Invariants:
+ * - One batch is written at a time. Requests that arrive meanwhile are decided and written together afterwards.
+ * - States change, and callers get their responses, only when the batch is committed.
+ * - The records that it decides on follow the rules of `assertFollows`.
  */
 export class ShareStateMachine
   implements TopicMachine<readonly StateStep[], readonly StateResult[], StateRecord, Prune>
@@ -190,7 +196,7 @@ export class ShareStateMachine
     return effects;
   }
 
-  /** What the machine waited for is decided. */
+  /** The outcome of the write or of the loading is known, so the next batch can be written. */
   private goOn(): void {
     this.isLate = false;
     this.deadlines.cancel(this.lateness);
@@ -207,6 +213,7 @@ export class ShareStateMachine
       const state = (states.has(task.id) ? states : this.states).get(task.id);
       const { result, record } = task.decide(state);
       if (record !== undefined) {
+        assertFollows(state, record);
         records.push(record);
         states.set(task.id, stateAfter(state, record, updatesPerSnapshot));
         bytes += mostBytesOf(record);
@@ -249,7 +256,7 @@ export class ShareStateMachine
     this.lastSnapshotOffset = offset;
   }
 
-  /** No state needs the records before the oldest of the last snapshots. */
+  /** Prunes the records before the oldest snapshot that is still the latest one of its share partition. */
   private prune(): void {
     this.deadlines.set(this.pruning, this.now.monotonicMs + this.options.config.pruneIntervalMs);
     const [offset = this.lastSnapshotOffset] = this.snapshots.values();
@@ -259,8 +266,9 @@ export class ShareStateMachine
   }
 
   /**
-   * A share partition that rests would keep the log from being pruned. If all rest, nothing is written. The states of
-   * topics that were deleted while the partition had no leader are deleted here too.
+   * Rewrites the snapshots of idle share partitions, which would otherwise keep the log from being pruned. If all are
+   * idle, nothing is written. This also deletes the state of topics that were deleted while the partition had no
+   * leader.
    */
   private repeatColdStates(): void {
     const { config, partitionCount } = this.options;

@@ -23,7 +23,10 @@ export interface StateUpdate {
   readonly stateBatches: readonly StateBatch[];
 }
 
-/** The whole state of a share partition. Its two times differ if it only repeats a state that lay far back in the log. */
+/**
+ * The whole state of a share partition. Its two timestamps differ if it only rewrites an old snapshot so that the log
+ * can be pruned.
+ */
 export interface StateSnapshot extends StateUpdate {
   readonly stateEpoch: number;
   readonly createTimestamp: bigint;

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { ShareKey } from '../../protocol/share-state.ts';
 import { combined, tidied } from './batches.ts';
 import type { StateRecord, StateSnapshot } from './records.ts';
@@ -22,6 +23,25 @@ const noSnapshot = {
   createTimestamp: 0n,
   writeTimestamp: 0n,
 };
+
+/**
+ * Checks a record that this coordinator has decided on. A share partition begins with a snapshot, its state epoch never
+ * decreases, and an update never lowers its start offset. Replayed records are not checked: after pruning, an update may
+ * come first.
+ */
+export function assertFollows(before: ShareState | undefined, record: StateRecord): void {
+  if (record.value === null) return;
+  if (record.kind === 'snapshot') {
+    const isFenced = before !== undefined && record.value.stateEpoch < before.value.stateEpoch;
+    assert(!isFenced, 'share coordinator: the state epoch must not decrease');
+    return;
+  }
+  assert(before !== undefined, 'share coordinator: an update needs an initialized share partition');
+  assert(
+    record.value.startOffset >= before.value.startOffset,
+    'share coordinator: an update must not lower the start offset',
+  );
+}
 
 /** The state after a record; undefined if there is none. */
 export function stateAfter(

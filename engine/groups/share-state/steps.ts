@@ -96,7 +96,7 @@ function isTooLarge({ value }: ShareState, change: StateWrite): boolean {
 
 type Progress = Pick<StateWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
-/** The start offset never goes back, and the count belongs to its start offset. */
+/** The greater of two start offsets, with the count of completed deliveries that belongs to it. */
 export function furthest(a: Progress, b: Progress): Progress {
   const isFirst = (a.startOffset - b.startOffset || a.deliveryCompleteCount - b.deliveryCompleteCount) > 0;
   const { startOffset, deliveryCompleteCount } = isFirst ? a : b;

@@ -25,9 +25,10 @@ interface Place {
 }
 
 /**
- * Every partition gets the same number of members: the smallest that leaves no member without one. The loads of members
- * differ by one at most, and members keep what they have where that fits. If all have the same topics, these are spread
- * together, otherwise each by itself. `assignable`: the partitions that have state. Returns the targets by member id.
+ * Assigns every partition to the same number of members: the smallest number that leaves no member without a partition.
+ * The loads of members differ by one at most, and members keep their partitions where possible. If all members have the
+ * same subscription, its topics are balanced together; otherwise each topic is balanced by itself. `assignable` has the
+ * initialized partitions. Returns the target assignments by member id.
  */
 export function assignShares(
   members: readonly Sharer[],
@@ -69,7 +70,8 @@ function spread(takers: readonly Taker[], topicIds: readonly string[], assignabl
       }
     }
   }
-  // Where partitions are shared, `least` is 1, so a member below it has no partition that it could get twice.
+  // If partitions are shared, the min load is 1. A member below it has no partition yet, so it cannot get the same one
+  // twice.
   const vacancies = places.flatMap((place) => new Array<Place>(sharing - place.takers.size).fill(place));
   let next = 0;
   for (let needy = takers; needy.length > 0; ) {
@@ -94,7 +96,7 @@ function placesOf(topicId: string, assignable: AssignedPartitions): Map<number, 
   return new Map(assignable.get(topicId)?.map((partition) => [partition, { topicId, partition, takers: new Set() }]));
 }
 
-/** The places that a member had until now. Looks at the fewer of its topics and those that are spread. */
+/** The partitions that a member had until now. It iterates over the smaller of the two sets of topics. */
 function* heldPlaces({ before }: Taker, byTopic: ReadonlyMap<string, ReadonlyMap<number, Place>>): Iterable<Place> {
   for (const topicId of (before.size < byTopic.size ? before : byTopic).keys()) {
     for (const partition of before.get(topicId) ?? []) {

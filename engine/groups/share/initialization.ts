@@ -2,7 +2,14 @@ import { decide } from '../decisions.ts';
 import type { GroupContext } from '../types.ts';
 import type { ServedShareGroup } from './served-share-group.ts';
 import { changeStates, type StartOf, type StateFailures } from './state-jobs.ts';
-import { allPartitions, type TopicSet, withoutPartitions, withoutTopics, withPartitions } from './state-partitions.ts';
+import {
+  afterInitialization,
+  allPartitions,
+  type TopicSet,
+  withoutPartitions,
+  withoutTopics,
+  withPartitions,
+} from './state-partitions.ts';
 
 /** The subscribed partitions that have no state yet. */
 export function lackingState({ topics }: GroupContext, { group }: ServedShareGroup): TopicSet[] {
@@ -17,8 +24,8 @@ export function lackingState({ topics }: GroupContext, { group }: ServedShareGro
 }
 
 /**
- * Those of `lacking` that are to be initialised now. `isRetry`: some were asked for before, without success or by an
- * earlier coordinator. That request may still arrive, so the new one needs a higher epoch.
+ * The partitions of `lacking` to initialize now. `isRetry`: an earlier request for some of them has failed, or came
+ * from an earlier coordinator. That request may still arrive, so the new one needs a higher state epoch.
  */
 export function dueForState(
   { now }: GroupContext,
@@ -47,8 +54,8 @@ export function initializeSubscribed(
 }
 
 /**
- * Records that partitions get new state in the group's epoch, and returns what asks for it when that is committed.
- * `done` gets the failures, and an error code if the result could not be recorded.
+ * Records the partitions as initializing in the current group epoch. Returns the function that sends the request once
+ * that record is committed. `done` gets the failures, and an error code if the result could not be recorded.
  */
 export function initialize(
   context: GroupContext,
@@ -88,7 +95,10 @@ export function initialize(
   };
 }
 
-/** Partitions whose deletion has begun meanwhile do not count. With `triesAgain`, failed ones stay recorded as asked for. */
+/**
+ * Records the result, except for partitions whose deletion has begun meanwhile. With `triesAgain`, failed partitions
+ * stay initializing.
+ */
 function writeResult(
   served: ServedShareGroup,
   asked: readonly TopicSet[],
@@ -100,13 +110,13 @@ function writeResult(
   const ready = topics.flatMap((topic) => {
     const wanted = new Set(before.initializing.get(topic.topicId)?.partitions);
     const failed = failures.get(topic.topicId);
-    // If some partitions of a new topic counted, the others would be taken for added ones in the next try.
+    // A new topic succeeds or fails as a whole. Otherwise the retry would treat its other partitions as newly added,
+    // and start them at offset 0.
     if (triesAgain && failed !== undefined) return [];
     const partitions = topic.partitions.filter((partition) => wanted.has(partition) && failed?.has(partition) !== true);
     return partitions.length === 0 ? [] : [{ topicId: topic.topicId, topicName: topic.topicName, partitions }];
   });
   const ended = triesAgain ? ready : topics;
   if (ended.length === 0) return;
-  const initializing = withoutPartitions(before.initializing, ended);
-  served.record('partitions', { ...before, initializing, initialized: withPartitions(before.initialized, ready) });
+  served.record('partitions', afterInitialization(before, ended, ready));
 }

@@ -30,7 +30,7 @@ export function removeMember(context: GroupContext, served: ServedShareGroup, id
   const { group } = served;
   for (const part of ['current', 'target', 'member'] as const) served.record(part, null, id);
   updateEpoch(context, served, cause);
-  // An empty group has no open epoch, so its next members get partitions at once.
+  // An empty group has no pending assignment, so its next members get partitions at once.
   if (group.members.size === 0) served.record('targetEpoch', { epoch: group.head.epoch, atMs: 0 });
   return () => forgetUnlessMember(context, served, id);
 }

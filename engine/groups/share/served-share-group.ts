@@ -12,7 +12,10 @@ export class ServedShareGroup extends BatchedGroup {
   readonly type = 'share';
   readonly group: ShareGroup;
   override readonly hasOffsets = false;
-  /** With this head, and the topics of `topicsVersion`, every subscribed partition had state and a member. */
+  /**
+   * The head at which every subscribed partition was initialized and assigned. While it and `topicsVersion` are
+   * current, heartbeats have nothing to do.
+   */
   settled: ShareHead | null = null;
   /** How many requests to initialise state are under way. */
   initializations = 0;

@@ -38,7 +38,14 @@ const firstHead: ShareHead = {
   partitions: noStatePartitions,
 };
 
-/** The recorded state of a share group (KIP-932). */
+/**
+ * The recorded state of a share group (KIP-932). It is Empty without members and Stable with them; members get their
+ * target assignment at once, because partitions need not be revoked first. `StatePartitions` has the states of its
+ * partitions. Invariants:
+ * - The epoch of the target assignment never exceeds the group epoch.
+ * - Only initialized partitions are assigned.
+ * - The group is deleted only while it is empty.
+ */
 export class ShareGroup extends RecordedGroup {
   head = firstHead;
   readonly members = new Map<string, ShareGroupMember>();
@@ -80,7 +87,7 @@ export class ShareGroup extends RecordedGroup {
         this.setMember(of, record.value === null ? undefined : { ...(known ?? newShareMember(of)), ...record.value });
         break;
       case 'current':
-        // After a tombstone, the one of the member's metadata follows, and removes it.
+        // The tombstone of the assignment is followed by that of the member metadata, which removes the member.
         if (record.value === null && known === undefined) break;
         this.setMember(of, { ...(known ?? newShareMember(of)), ...(record.value ?? unassigned) });
         break;

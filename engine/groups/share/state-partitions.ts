@@ -1,9 +1,13 @@
+import { assert } from '../../base/assert.ts';
+
 export interface TopicSet {
   readonly topicId: string;
   readonly topicName: string;
   /** Without repetition. */
   readonly partitions: readonly number[];
-  /** Not recorded. It stays the same while a topic is being initialised, and is another one after a deletion. */
+  /**
+   * Identifies one initialization of the topic, so that a late result from before a deletion is ignored. Not recorded.
+   */
   readonly series?: symbol;
 }
 
@@ -11,8 +15,13 @@ export interface TopicSet {
 export type TopicSets = ReadonlyMap<string, TopicSet>;
 
 /**
- * The partitions in which a group has state at the share coordinators. A change is recorded before it is asked for and
- * again when it is done, so that the next coordinator of the group can finish it.
+ * The partitions for which a group has state at the share coordinators.
+ *
+ *     none -> initializing -> initialized -> deleting -> none
+ *
+ * An offset reset takes a partition back to `initializing`, and a deletion can begin in either state. Each change is
+ * recorded before the share coordinator is asked and again when it is done, so that the next group coordinator can
+ * finish it. A partition becomes initialized only from `initializing`.
  */
 export interface StatePartitions {
   readonly initializing: TopicSets;
@@ -27,6 +36,23 @@ export const noStatePartitions: StatePartitions = {
   initialized: new Map(),
   deleting: new Map(),
 };
+
+/** Ends the initialization of the partitions `ended`, of which those in `ready` have succeeded. */
+export function afterInitialization(
+  before: StatePartitions,
+  ended: readonly TopicSet[],
+  ready: readonly TopicSet[],
+): StatePartitions {
+  for (const { topicId, partitions } of ready) {
+    const initializing = new Set(before.initializing.get(topicId)?.partitions);
+    assert(
+      initializing.isSupersetOf(new Set(partitions)),
+      'share group: only an initializing partition may become initialized',
+    );
+  }
+  const initializing = withoutPartitions(before.initializing, ended);
+  return { ...before, initializing, initialized: withPartitions(before.initialized, ready) };
+}
 
 export function withPartitions(sets: TopicSets, more: Iterable<TopicSet>): TopicSets {
   const all = new Map(sets);

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { AssignedPartitions } from '../consumer/assign/types.ts';
 import type { GroupTopics } from '../consumer/group-topics.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
@@ -47,7 +48,10 @@ export function updateTargets({ topics, now, settings }: GroupContext, served: S
     subscribed: subscribedIds(member, topics),
     assignment: group.targets.get(member.id) ?? noAssignment,
   }));
-  for (const [id, target] of assignShares(sharers, assignableOf(group, topics))) {
+  const assignable = assignableOf(group, topics);
+  for (const [id, target] of assignShares(sharers, assignable)) {
+    for (const topicId of target.keys())
+      assert(assignable.has(topicId), 'share group: only initialized topics may be assigned');
     const before = group.targets.get(id);
     if (before === undefined || !isSameAssignment(before, target)) served.record('target', target, id);
   }
@@ -55,8 +59,8 @@ export function updateTargets({ topics, now, settings }: GroupContext, served: S
 }
 
 /**
- * Gives a member its target at once, since it need not wait for other members. The target may be older than the member's
- * subscription, or than its topics, if the group `isNew` in its epoch.
+ * Gives a member its target assignment at once, because it need not wait for other members. If the group epoch `isNew`,
+ * the target may predate a change of subscription or of topics, so it is filtered again.
  */
 export function reconcile(
   { topics }: GroupContext,

@@ -28,7 +28,7 @@ interface Outcome {
 /** The version of StreamsGroupHeartbeat whose clients know descriptions, and the status for missing tags. */
 const descriptionsAndTagsSince = 1;
 
-/** A sentence with a member's id must fit the answers to all others. */
+/** The max length of a member id in a status message, which goes into the responses to all other members. */
 const namedIdLength = 1000;
 
 /** The answer to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
@@ -61,7 +61,9 @@ export function answerOf(
   return { response, missing: view.layout.kind === 'waiting' ? view.layout.missing : [] };
 }
 
-/** A member joins, or names other tasks than its own: the answer with these may have been lost. */
+/**
+ * Whether the member is joining, or claims other tasks than it has, because the response with its assignment was lost.
+ */
 function lacksTasks(request: StreamsHeartbeatCall['request'], { assigned }: StreamsMember): boolean {
   const owned = ownedBy(request);
   return request.memberEpoch === 0 || (owned !== null && !isSameMap(new Map(eachTask(owned)), assigned));

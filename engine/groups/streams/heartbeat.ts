@@ -72,7 +72,8 @@ function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbe
   keepSession(context, served, member.id, settings);
   if (request.shutdownApplication) served.shutdownBy ??= member.id;
   const reply = answerOf(context, served, call, { before, member, settings, view, delay, isNew });
-  // A static member that is alone never leaves its group empty, so each of its starts would be told to shut down.
+  // The group of a single static member never becomes empty, so the shutdown request is cleared here. Otherwise it
+  // would stop every restart.
   if (isRestart && group.members.size === 1) served.shutdownBy = null;
   return reply;
 }
@@ -136,13 +137,14 @@ function leave(
   refuse: (refused: Refusal) => null,
 ): (() => void) | null {
   const { memberId, instanceId, memberEpoch } = request;
-  // A member that was removed a moment ago has met its fatal error all the same.
+  // The shutdown request counts even if its member has just been removed.
   if (request.shutdownApplication) served.shutdownBy ??= memberId;
   const member = claimedMember(served, memberId, instanceId);
   if (isRefusal(member)) return refuse(member);
   const reply = { response: { memberId, memberEpoch, status: [] } };
   if (memberEpoch === restartingEpoch) {
-    // It keeps its tasks until its session ends. Their epoch 0 lets the next process commit for them in every epoch.
+    // It keeps its tasks until its session expires. Their assignment epoch becomes 0, so that the restarted process can
+    // commit offsets for them in any epoch.
     const since = new Map(
       member.since.keys().flatMap((task) => (member.revoking.has(task) ? [] : [[task, 0] as const])),
     );

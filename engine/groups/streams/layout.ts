@@ -102,7 +102,8 @@ function alignGroups(
   partitionsOf: (topic: string) => number,
 ): Waiting | null {
   const internal = new Set(parts.flatMap((part) => part.repartitionSourceTopics.map(({ name }) => name)));
-  // Apache Kafka lets fixed topics of other groups decide too, and topics that it made must stay valid here.
+  // Apache Kafka also considers the fixed topics of other copartition groups, and the topics that it has created must
+  // stay valid here.
   const fixedCounts = new Set(fixed.keys().map(partitionsOf));
   const usual = fixedCounts.size === 1 ? largest([...fixedCounts]) : null;
   for (const group of parts.flatMap((part) => part.copartitionGroups.map((each) => copartitioned(part, each)))) {

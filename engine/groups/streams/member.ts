@@ -1,6 +1,10 @@
 import { isSameMap, noTasks, type StreamsTask, type Tasks } from './tasks.ts';
 
-/** The numbers are those of the records. */
+/**
+ * The reconciliation states of a member, by their numbers in the records. When its target changes, a member first
+ * revokes tasks (`unrevoked`), then waits for other members to release its new ones (`unreleased`), and ends `stable`.
+ * Either step is skipped if there is nothing to do. `unknown` is only ever read from a record.
+ */
 export const memberState = {
   /** It has its whole target. */
   stable: 1,

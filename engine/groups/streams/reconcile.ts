@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import { memberState, type StreamsMember } from './member.ts';
 import { eachTask, noTasks, roles, type StreamsTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
 
@@ -16,8 +17,8 @@ interface Step {
 }
 
 /**
- * Takes a member one step towards its target. It first gives tasks up, and then gets those that are free. Null: its
- * state is not known, and it must join again.
+ * Takes a member one step towards its target assignment: it first revokes tasks, and then gets those that are free.
+ * Null: its state is unknown, and it must rejoin.
  */
 export function reconcile(member: StreamsMember, step: Step): StreamsMember | null {
   switch (member.state) {
@@ -36,7 +37,10 @@ function mayHaveAny(owned: TaskLists | null, tasks: Tasks): boolean {
   return owned === null || eachTask(owned).some(([task, role]) => tasks.get(task) === role);
 }
 
-/** A task is active on one member of the group, and a process has it once, because it has one directory for it. */
+/**
+ * A task can be active on only one member of the group. A process can have it in only one role, because it has one
+ * state directory for it.
+ */
 function isFree(
   { assigned, processId }: StreamsMember,
   task: StreamsTask,
@@ -63,7 +67,7 @@ function advance(member: StreamsMember, revokingEpoch: number, step: Step): Stre
   const revoking = new Map<StreamsTask, TaskRole>();
   for (const [task, role] of member.assigned) {
     const wanted = target.get(task);
-    // A copy is kept up to date until its task becomes active here.
+    // A standby or warm-up task keeps running until the task becomes active on this member.
     if (wanted === role || wanted === 'active') kept.set(task, role);
     else {
       if (gained.has(task)) kept.set(task, wanted!);
@@ -84,4 +88,18 @@ function advance(member: StreamsMember, revokingEpoch: number, step: Step): Stre
     if (role === 'active') since.set(task, member.since.get(task) ?? targetEpoch);
   }
   return { ...member, ...next, previousEpoch: member.epoch, since };
+}
+
+/**
+ * Checks a step before it is recorded. Only the tasks that the member gains are checked, because a replayed log may
+ * briefly show a task on two members.
+ */
+export function assertStep(member: StreamsMember, next: StreamsMember, holders: Holders): void {
+  assert(next.state !== memberState.unknown, 'streams group: a member must not enter the unknown state');
+  const isRevoking = next.state === memberState.unrevoked;
+  assert(isRevoking === next.revoking.size > 0, 'streams group: exactly the unrevoked members have tasks to revoke');
+  for (const [task, role] of next.assigned) {
+    if (role !== 'active' || member.assigned.get(task) === 'active') continue;
+    assert(!holders.isActive(task), 'streams group: a task must be active on one member at most');
+  }
 }

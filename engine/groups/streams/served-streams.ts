@@ -52,7 +52,7 @@ export class ServedStreams extends BatchedGroup {
       keepSession(context, this, member.id, settings);
       awaitRevocation(context, this, member);
     }
-    // Members remember numbers of the coordinator before, which must not come again with another meaning.
+    // Members remember the endpoint epochs of the previous coordinator, so this one must not reuse them.
     this.endpointEpoch = Math.floor(context.now.wallMs) % 2 ** 30;
   }
 

@@ -13,7 +13,7 @@ import { type StreamsSettings, settingsOf } from './settings.ts';
 export function keepSession(context: GroupContext, served: ServedStreams, id: string, settings: StreamsSettings): void {
   const timer = served.timer(id, 'session', () => {
     const fault = `sent no heartbeat for ${secondsText(settingsOf(context, served.group.id).sessionTimeoutMs)}`;
-    // A heartbeat may be waiting for its turn before the removal.
+    // A heartbeat that is queued ahead of the removal may renew the session.
     fence(context, served, id, () => (timer.index === -1 ? fault : null));
   });
   context.deadlines.set(timer, context.now.monotonicMs + settings.sessionTimeoutMs);

@@ -3,7 +3,7 @@ import { type Refusal, refusal } from '../consumer/refusal.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { isReconciled, isSameAssignment, type StreamsMember } from './member.ts';
-import { reconcile } from './reconcile.ts';
+import { assertStep, reconcile } from './reconcile.ts';
 import type { ServedStreams } from './served-streams.ts';
 import { awaitRevocation } from './sessions.ts';
 import type { StreamsSettings } from './settings.ts';
@@ -31,6 +31,7 @@ export function stepForward(
     return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
   if (isSameAssignment(member, next)) return member;
+  assertStep(member, next, group);
   served.record('current', next, member.id);
   awaitRevocation(context, served, next);
   return next;
@@ -42,7 +43,7 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
   if (served.stage?.targetEpoch !== group.targetEpoch) served.stage = new Stage(group, facts, served.stage);
   const { stage } = served;
   if (group.needsTargets) return stage;
-  // The coordinator before may have found another stage for this epoch.
+  // The previous coordinator may have computed a different stage for this epoch.
   const isAstray =
     isReconciled(member, group.targetEpoch.epoch) && !isSameMap(member.assigned, stage.tasksOf(member.id));
   const reason = stage.endedBy(member, facts) ?? (isAstray ? 'its tasks are on their way to other members' : null);

@@ -2,6 +2,7 @@
  * The assignor `sticky`. A task stays where it is, or goes where its state is, as far as every member gets its even
  * share. The other tasks go to the processes with the least load. Equal loads are decided by the order of ids.
  */
+import { assert } from '../../base/assert.ts';
 import type { TaskRange } from './layout.ts';
 import { Lightest } from './lightest.ts';
 import { compareTexts, type StreamsTask, type TaskRole, type Tasks, taskOf } from './tasks.ts';
@@ -24,7 +25,7 @@ export type TaskTargets = ReadonlyMap<string, Tasks>;
 class Process {
   readonly threads: Thread[] = [];
   readonly tasks = new Set<StreamsTask>();
-  /** Null after a task went to a certain thread. */
+  /** Null when it must be rebuilt, because a task was given to a specific thread. */
   byLoad: Lightest<Thread> | null = null;
 
   get load(): number {
@@ -38,7 +39,7 @@ interface Thread {
   load: number;
 }
 
-/** How many tasks a member may keep. It shrinks when the members that have it leave less for the others. */
+/** The quota of tasks that a member may keep. It is recomputed for the remaining members whenever one reaches it. */
 class Share {
   private tasks: number;
   private members: number;
@@ -187,6 +188,7 @@ class Placement {
   }
 
   private give(thread: Thread, task: StreamsTask, role: TaskRole): void {
+    assert(!thread.process.tasks.has(task), 'streams group: a process must get a task in one role only');
     thread.tasks.set(task, role);
     thread.load += 1;
     thread.process.tasks.add(task);

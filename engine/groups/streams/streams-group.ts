@@ -9,7 +9,6 @@ import type { GroupEpoch, StreamsRecord } from './records.ts';
 import { noTasks, type StreamsTask, type TaskRole, type Tasks } from './tasks.ts';
 import { inputsOf, type Topology, topologyBytes } from './topology.ts';
 
-/** NotReady: topics are missing, or have the wrong number of partitions. The others are those of consumer groups. */
 type StreamsGroupState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable';
 
 /** What a member last said about its state, as sums of changelog offsets. It is not recorded. */
@@ -32,7 +31,19 @@ const firstEpoch: GroupEpoch = {
 };
 const firstTargets: TargetEpoch = { epoch: 1, atMs: 0 };
 
-/** The recorded state of a streams group (KIP-1071). */
+/**
+ * The recorded state of a streams group (KIP-1071). Its state is derived from its records:
+ * - Empty: it has no members.
+ * - NotReady: topics of its topology are missing, or have the wrong number of partitions.
+ * - Assigning: the group epoch is ahead of the target assignment.
+ * - Reconciling: some members have not reached their target assignment (see `memberState`).
+ * - Stable: all have.
+ *
+ * Invariants, asserted when a change is decided and not when it is replayed:
+ * - A task is active on one member at most, counting tasks that are still being revoked.
+ * - The assignor gives a process each task in one role at most.
+ * - The epoch of a new target assignment is higher than that of the previous one.
+ */
 export class StreamsGroup extends RecordedGroup implements Holders {
   head = firstEpoch;
   targetEpoch = firstTargets;
@@ -44,7 +55,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
   private readonly targets = new Map<string, Tasks>();
   private readonly reports = new Map<string, OffsetReport>();
   private readonly instances = new Map<string, string>();
-  /** These count, because in a compacted log the record of a task's next owner may come first. */
+  /** A count and not a set, because in a compacted log the record of the next owner of a task may come first. */
   private readonly activeTasks = new Counts();
   /** Role and name of the tasks on each process. */
   private readonly processes = new Map<string, Counts>();
@@ -115,7 +126,7 @@ export class StreamsGroup extends RecordedGroup implements Holders {
         this.setMember(of, record.value === null ? undefined : { ...(known ?? newMember(of)), ...record.value });
         break;
       case 'current':
-        // After a tombstone, that of the member's metadata follows and removes it.
+        // The tombstone of the assignment is followed by that of the member metadata, which removes the member.
         if (record.value !== null || known !== undefined)
           this.setMember(of, { ...(known ?? newMember(of)), ...(record.value ?? noAssignment) });
     }

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import { groupLimits } from '../../base/limits.ts';
 import { mayAssign } from '../consumer/targets.ts';
 import { decide } from '../decisions.ts';
@@ -59,7 +60,8 @@ export function beginInitialDelay(context: GroupContext, served: ServedStreams, 
 export function updateTargets(context: GroupContext, served: ServedStreams, settings: StreamsSettings): string | null {
   const { group, view } = served;
   if (isInInitialDelay(served)) return 'Assignment delayed due to the configured initial rebalance delay.';
-  // A view that the epoch was not made from belongs to a heartbeat that failed. The next one begins an epoch.
+  // If the topic metadata differs from that of the group epoch, a heartbeat has failed to record it. The next heartbeat
+  // bumps the epoch.
   if (!group.needsTargets || served.assigning !== null || view?.hash !== group.head.metadataHash) return null;
   if (!mayAssign(group.targetEpoch.atMs, settings.assignmentIntervalMs, context.now.wallMs))
     return 'Assignment delayed due to the configured assignment interval.';
@@ -94,6 +96,7 @@ function writeTargets(
   targets: ReadonlyMap<string, Tasks>,
 ) {
   const { group } = served;
+  assert(epoch > group.targetEpoch.epoch, 'streams group: the epoch of the target assignment must increase');
   for (const id of [...group.members.keys()].sort()) {
     const target = targets.get(id) ?? noTasks;
     if (!group.hasTarget(id) || !isSameMap(group.targetOf(id), target)) served.record('target', target, id);

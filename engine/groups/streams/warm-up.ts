@@ -39,11 +39,16 @@ interface Move {
 /** Clients report this for an offset that they do not know. */
 const unknownOffset = 2n ** 63n - 1n;
 
+/**
+ * One stage on the way to a target assignment. It overrides the target for tasks that are still warming up. Such a task
+ * stays active on its old owner until the new owner has caught up, has nothing more to restore, or has made no progress
+ * for too long; then the next stage begins. At most `warmupReplicas` tasks warm up at a time.
+ */
 export class Stage {
   readonly targetEpoch: TargetEpoch;
   private readonly group: StreamsGroup;
   private readonly warmupReplicas: number;
-  /** The tasks of members for which the stage is not their target. */
+  /** The assignments of the members whose assignment in this stage differs from their target. */
   private readonly tasks = new Map<string, Map<StreamsTask, TaskRole>>();
   /** Copies that are being built, also those that took too long. */
   private readonly progress = new Map<StreamsTask, Progress>();
@@ -60,7 +65,7 @@ export class Stage {
       const isWarm = processes.get(to.processId)!.some((thread) => this.isWarm(thread, task, facts));
       return !isWarm && !this.isOverdue(task, facts) && !this.isAtRest(task, facts) && facts.isLarge(task);
     });
-    // Copies that have begun keep their places.
+    // Warm-up tasks that are already running keep their slots.
     const hasBegun = ({ task, to }: Move): number => Number(group.isOnProcess(task, 'warmup', to.processId));
     for (const [place, { task, from, to }] of waiting.sort((one, other) => hasBegun(other) - hasBegun(one)).entries()) {
       for (const { id } of processes.get(from.processId)!) if (group.targetOf(id).has(task)) this.edit(id).delete(task);
@@ -129,8 +134,9 @@ export class Stage {
   }
 
   /**
-   * Kafka Streams learns the end of a changelog only with its records. So a copy that was complete on its disk never
-   * knows its lag while the changelog is idle. A copy that is behind has another offset in each report.
+   * Whether a warm-up task without a known lag has stopped advancing. Kafka Streams learns the end offset of a
+   * changelog only when it fetches records, so a task whose local state was already complete never reports a lag while
+   * the changelog is idle. A task that is still restoring reports a different offset each time.
    */
   private isAtRest(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
     const { leastLag, place } = this.progress.get(task) ?? {};

@@ -2,26 +2,27 @@ import type { Clock, Timer } from '../../base/clock.ts';
 
 export interface Cached {
   readonly sizeBytes: number;
-  /** The cache has given it up. */
+  /** Called when the entry is evicted. */
   dropped(): void;
 }
 
 export interface CacheBounds {
   mostBytes(): number;
-  /** What was read and not used yet is not given up for something else before this time. */
+  /** An unused entry is not evicted for another one during this time. */
   readonly promisedMs: number;
-  /** Nothing stays longer after its last use. */
+  /** How long an entry stays after its last use. */
   keptMs(): number;
 }
 
 /**
- * Accounts for the memory of a cache. What nobody has used yet is protected for a while: otherwise many readers would
- * push out each other's bytes, and none would get any.
+ * Accounts for the memory of a cache. An entry is unused, then used, then dropped, and can be dropped in either state.
+ * Unused entries are protected from eviction for a while; otherwise many readers would evict each other's bytes, and
+ * none would make progress.
  */
 export class BoundedCache {
   private readonly clock: Clock;
   private readonly bounds: CacheBounds;
-  /** Both with the time at which an entry was put there, the oldest first. */
+  /** Each map has the time at which an entry was put into it, oldest first. */
   private readonly unused = new Map<Cached, number>();
   private readonly used = new Map<Cached, number>();
   private heldBytes = 0;

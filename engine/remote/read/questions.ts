@@ -12,7 +12,7 @@ export interface AskingLog extends TieredPartition, Lineage {
   readonly localLogStartOffset: number;
 }
 
-/** A read takes this much more than its page, for the batches between an entry of the index and the page. */
+/** The extra bytes that a read fetches, for the batches between an index entry and the requested offset. */
 export const searchBytes = 8 * 1024;
 
 export interface PageQuestion {

@@ -6,10 +6,10 @@ import type { ReadLimiter } from './read-limiter.ts';
 import { Slab } from './slab.ts';
 
 const mib = 1024 * 1024;
-/** A read ahead ends at multiples of this, as the chunks of Aiven's layout usually do, and is one request for each. */
+/** Read-ahead uses one request for each range of this size, aligned as the chunks of Aiven's layout usually are. */
 const spanBytes = 4 * mib;
 const mostKeptBytes = 64 * mib;
-/** Reads that a consumer waits for do not wait for room in the cache. */
+/** The cache may exceed its size by this much for reads that a consumer is waiting for. */
 const spareBytes = 16 * mib;
 
 /** Bytes of a segment that are here, or on their way. */

@@ -1,3 +1,5 @@
+import { assert } from '../../base/assert.ts';
+
 const unitBytes = 64 * 1024;
 
 /**
@@ -40,6 +42,7 @@ export class Slab {
   giveBack(piece: Uint8Array | null): void {
     if (piece === null) return;
     const first = piece.byteOffset / unitBytes;
+    assert(piece.length === 0 || this.isTaken[first] === 1, 'tiered storage: a buffer was released twice');
     this.isTaken.fill(0, first, first + Math.ceil(piece.length / unitBytes));
   }
 }

@@ -12,7 +12,10 @@ export type OffsetRange = readonly [number, number];
 
 const cursor = new RecordCursor();
 
-/** Which records of a log still wait. It follows from the committed batches alone, on leader and followers alike. */
+/**
+ * Which records of a log are still delayed. This is derived from the committed batches alone, so the leader and its
+ * followers agree on it. `nextOffset` never decreases; after a truncation below it, a new object replays the log.
+ */
 export class DelayState {
   /** Records whose copy is not in the log yet. */
   readonly waiting = new WaitingIndex();
@@ -48,11 +51,12 @@ export class DelayState {
   }
 
   /**
-   * Takes the next whole batch of the log. Returns how many waiting records it has, or -1 if it is damaged and says
-   * nothing.
+   * Replays the next whole batch of the log. Returns the number of delayed records in it, or -1 if it is corrupt and
+   * was ignored.
    *
-   * No replica cleans its log beyond a record that waits. So wherever the cleaner has removed something, all records
-   * before were delivered. That counts for a replica that copies a log in which the cleaner has removed the copies.
+   * No replica compacts its log beyond a record that is still delayed. So wherever compaction has removed something,
+   * all earlier records have been delivered. A follower relies on this when it replicates a log from which compaction
+   * has removed the delivered copies.
    */
   replay(bytes: Uint8Array, at: number, checksum: Checksum): number {
     const lastOffset = storedLastOffset(bytes, at);

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Timer } from '../../base/clock.ts';
 import { LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -43,9 +44,13 @@ export interface DeliveriesOptions {
 type Delivered = (problem: string | null, isTooLarge?: boolean) => void;
 
 /**
- * Delivers the due records of one index, for one epoch of this node as leader, a round at a time. It begins when the
- * index knows all that earlier leaders have appended. It changes nothing but the log: a record stays taken until its
- * copy is committed and replayed.
+ * Delivers the due records of one index during one leader epoch of this node.
+ *
+ *     idle -> delivering -> idle, or backing off -> idle
+ *
+ * It can be stopped in any state, and then appends nothing more. Invariants:
+ * - One round of deliveries is in flight at a time.
+ * - It never settles a delivered record itself: the record stays taken until its copy is committed and replayed.
  */
 export class Deliveries {
   private readonly options: DeliveriesOptions;
@@ -57,8 +62,8 @@ export class Deliveries {
   private isStopped = false;
   private failures = 0;
   /**
-   * The dead-letter topic may refuse one letter of a round and take those before it, which are then written again. So
-   * rounds begin with one record after a failure, and double.
+   * If the dead-letter topic rejects one record of a round, the retry writes those before it again. To limit such
+   * duplicates, the round after a failure has one record, and the size doubles from there.
    */
   private mostRecords = recordsAtOnce;
   private oversized: { readonly records: WaitingRecord[]; readonly timer: Timer } | undefined;
@@ -81,7 +86,7 @@ export class Deliveries {
     this.oversized?.timer.cancel();
   }
 
-  /** The index may have a record that is due earlier. */
+  /** Delivers what is due, or sets the timer for the next record. To be called when the index has changed. */
   look(): void {
     if (this.isBusy || !this.isCurrent) return;
     const { index, host, target } = this.options;
@@ -103,6 +108,7 @@ export class Deliveries {
   }
 
   private deliverDue(nowMs: number): void {
+    assert(!this.isBusy, 'delays: only one round of deliveries may be in flight');
     const { index, target, host, areDead } = this.options;
     this.timer?.cancel();
     this.timerDueMs = Number.POSITIVE_INFINITY;
@@ -165,7 +171,8 @@ export class Deliveries {
   private writeLetters(records: readonly DueRecord[], delivered: Delivered): void {
     const { target, host } = this.options;
     const deadLetterTopic = target.validation.delays?.retries?.deadLetterTopic ?? '';
-    // Without the key the records would stay hidden, and hold retention back, for ever.
+    // The dead-letter topic is no longer configured, so the records are delivered here. Otherwise they would stay
+    // hidden and block retention for ever.
     if (deadLetterTopic === '') {
       this.append(records, false, delivered);
       return;
@@ -195,6 +202,7 @@ export class Deliveries {
         delivered(null);
         return;
       }
+      assert(this.isBusy, 'delays: an append outside of a round of deliveries');
       const batch = this.batchOf(left, areReceipts);
       const completed = (_tag: number, code: number): void => delivered(code === 0 ? null : `${errorName(code)}`);
       const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed }, 0);

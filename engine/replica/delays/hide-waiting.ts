@@ -15,8 +15,8 @@ const cursor = new RecordCursor();
 const header = new Uint8Array(batchHeaderBytes);
 
 /**
- * Makes of whole batches, read from `fetchOffset` on, what a consumer gets: hidden records leave gaps, as in a compacted
- * log. Works in place, and returns the new length, which is never 0.
+ * Removes the hidden records from whole batches that were read from `fetchOffset` on, for a consumer. They leave gaps,
+ * as in a compacted log. Works in place, and returns the new length, which is never 0.
  */
 export function hideWaiting(
   bytes: Uint8Array,
@@ -68,7 +68,8 @@ function copyPlain(bytes: Uint8Array, at: number, to: number, fetchOffset: numbe
     if (count === 0) return to;
     bytes.set(header, to);
     writeInt32(bytes, to + batchLayout.batchLength, end - to - logOverheadBytes);
-    // Hidden records at the end are passed by the next fetch, which some clients need to move their position.
+    // The batch ends at its last visible record. The next fetch skips the hidden records after it, because some clients
+    // only advance their position that way.
     writeInt32(bytes, to + batchLayout.lastOffsetDelta, lastDelta);
     writeInt32(bytes, to + batchLayout.recordCount, count);
   }
@@ -78,9 +79,9 @@ function copyPlain(bytes: Uint8Array, at: number, to: number, fetchOffset: numbe
 }
 
 /**
- * A batch that ends at the last offset of the batch in `header`, so that the consumer's position passes it. Its record
- * is the marker of no transaction, because librdkafka takes a response with only empty batches for a record that is too
- * large. Clients that do not skip markers get it below their fetch offset, where they skip any record.
+ * A placeholder batch that moves the position of the consumer past the batch in `header`. It has a control record that
+ * belongs to no transaction, because librdkafka treats a response with only empty batches as a record that is too
+ * large. Clients that do not skip control records get it below their fetch offset, where they skip any record.
  */
 function placeholder(baseOffset: number, checksum: Checksum): Uint8Array {
   const partitionLeaderEpoch = view.batchPartitionLeaderEpoch(header, 0);

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Timer } from '../../base/clock.ts';
 import { LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -12,14 +13,21 @@ import { rowBytes } from './waiting-index.ts';
 
 /** One step of replay; other work comes between two. */
 const readBytes = 1024 * 1024;
-/** A checkpoint is written after so much was replayed, and not before that is a multiple of its own size. */
+/** A checkpoint is written when this much has been replayed, and at least `checkpointShare` times its own size. */
 const checkpointAfterBytes = 64 * 1024 * 1024;
 const checkpointShare = 4;
 const failurePauseMs = 1000;
 
 /**
- * The delayed records of one replica (docs/decisions/0037). It replays the committed log into a `DelayState`, keeps the
- * part of the log that is still needed, and has due records delivered while this node leads.
+ * The delayed records of one replica (docs/decisions/0037). It replays the committed log into a `DelayState`, protects
+ * the part of the log that is still needed, and delivers due records while this node leads.
+ *
+ *     following -> catching up -> delivering
+ *
+ * A new leader epoch or role starts this again, and it can be closed in any state. Invariants:
+ * - The state depends on the committed log alone.
+ * - A leader delivers only after it has replayed everything that was in the log when its epoch began, so it never
+ *   repeats a delivery of an earlier leader.
  */
 export class PartitionDelays {
   private readonly target: DelayTarget;
@@ -36,7 +44,7 @@ export class PartitionDelays {
   private deliveries: Deliveries[] = [];
   /** Waiting records that were appended here and are not replayed yet. */
   private admittedCount = 0;
-  /** The log that was given a checkpoint last, and what was replayed since. */
+  /** The log for which the last checkpoint was written, and the bytes replayed since. */
   private savedLog: PartitionLog | null = null;
   private unsavedBytes = 0;
   private isSaving = false;
@@ -60,14 +68,14 @@ export class PartitionDelays {
     return this.state.dead.count;
   }
 
-  /** Whether the log may be closed: nothing would be late for it. */
+  /** Whether the log may be closed without making a delivery late. */
   get isIdle(): boolean {
     const { hasLog, isOnline } = this.target;
     if (!hasLog || !isOnline) return true;
     return this.state.count === 0 && this.state.nextOffset >= this.target.log.logEndOffset;
   }
 
-  /** Makes the first `lengthBytes` of `bytes` what a consumer gets, and returns their new length. */
+  /** Removes delayed records from the first `lengthBytes` of `bytes`, for a consumer, and returns the new length. */
   hide(bytes: Uint8Array, lengthBytes: number, fetchOffset: number, exposesControlRecords = false): number {
     return hideWaiting(bytes.subarray(0, lengthBytes), fetchOffset, this.host.checksum, exposesControlRecords);
   }
@@ -118,7 +126,9 @@ export class PartitionDelays {
     return !this.isClosed && this.target.isOnline;
   }
 
-  /** Does what follows from the state as it is now. */
+  /**
+   * Applies the current state and role: moves the retained offset, starts or stops deliveries, and writes a checkpoint.
+   */
   private advance(): void {
     const { target, state } = this;
     const epoch = this.isRunning && target.role === 'leader' && !target.restoreSource ? target.leaderEpoch : -1;
@@ -135,7 +145,7 @@ export class PartitionDelays {
     // What an earlier leader has delivered may lie above the high watermark.
     if (epoch >= 0 && this.deliveries.length === 0 && state.nextOffset >= this.ledFromOffset) this.beginDelivering();
     const dueBytes = Math.max(checkpointAfterBytes, checkpointShare * state.count * rowBytes);
-    // The file also says that the log has marks, in case the topic loses its key.
+    // The file also shows that the log has delayed records, in case the topic config is removed later.
     const hasFile = log.hadDelayFile || this.savedLog === log;
     if (!this.isSaving && (!hasFile || this.unsavedBytes > dueBytes)) this.save();
     for (const deliveries of this.deliveries) deliveries.look();
@@ -143,6 +153,11 @@ export class PartitionDelays {
 
   private beginDelivering(): void {
     const { target, queue, host, state } = this;
+    assert(
+      target.role === 'leader' && this.ledEpoch === target.leaderEpoch,
+      'delays: only the current leader may deliver',
+    );
+    assert(state.nextOffset >= this.ledFromOffset, 'delays: a leader must replay its log before it delivers');
     const common = { target, queue, host, misled: () => this.misled() };
     this.deliveries = [
       new Deliveries({ ...common, index: state.waiting, areDead: false }),

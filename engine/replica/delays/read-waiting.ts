@@ -10,7 +10,7 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { WaitingRecord } from './waiting-index.ts';
 
 export interface DueRecord extends RecordContent {
-  /** Where it has waited. */
+  /** The offset of the delayed record. */
   readonly offset: number;
 }
 

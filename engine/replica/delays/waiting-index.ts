@@ -17,7 +17,14 @@ export const rowBytes = 32;
 const doubles = { perRow: 4, offset: 0, dueMs: 1 } as const;
 const words = { perRow: 8, offsetDelta: 4, positionBytes: 5, sizeBytes: 6, crc: 7 } as const;
 
-/** `undecided`: its transaction is open. `taken`: it is being delivered, and the log does not say so yet. */
+/**
+ * The states of a delayed record.
+ *
+ *     undecided -> queued <-> taken
+ *
+ * It is `undecided` while its transaction is open, and `taken` from the start of its delivery until the log shows that.
+ * It can become `settled` in any state, and that is final. The heap has every queued record exactly once.
+ */
 const status = { undecided: 0, queued: 1, taken: 2, settled: 3 } as const;
 
 const leastRows = 16;
@@ -38,7 +45,7 @@ export class WaitingIndex {
   /** Records that are not settled. */
   count = 0;
 
-  /** Of the first record that is not settled; Infinity if all are. */
+  /** The offset of the first record that is not settled; Infinity if all are. */
   get firstOffset(): number {
     while (this.firstRow < this.rowCount && this.statuses[this.firstRow] === status.settled) this.firstRow++;
     return this.firstRow < this.rowCount ? this.offsetOf(this.firstRow) : Number.POSITIVE_INFINITY;
@@ -50,7 +57,7 @@ export class WaitingIndex {
     return this.heapSize > 0 ? this.dueOf(this.heap[0]) : Number.POSITIVE_INFINITY;
   }
 
-  /** Its offset is above all others. It is not due before `release`. */
+  /** Adds a record whose offset is above all others. It is not delivered before `release`. */
   add(record: WaitingRecord): void {
     assert(this.rowCount === 0 || record.offset > this.offsetOf(this.rowCount - 1), 'waiting records come in order');
     if (this.rowCount === this.statuses.length) this.repack();
@@ -66,14 +73,14 @@ export class WaitingIndex {
     this.count++;
   }
 
-  /** The undecided records from one offset up to another, which is included, may be delivered. */
+  /** Queues the undecided records in this inclusive range for delivery. */
   release(fromOffset: number, lastOffset: number): void {
     for (let row = this.rowAt(fromOffset); row < this.rowCount && this.offsetOf(row) <= lastOffset; row++) {
       if (this.statuses[row] === status.undecided) this.push(row);
     }
   }
 
-  /** The records from one offset up to another, which is included, wait no more. */
+  /** Settles the records in this inclusive range: they were delivered, aborted or deleted. */
   settle(fromOffset: number, lastOffset: number): void {
     if (lastOffset < this.firstOffset) return;
     for (let row = this.rowAt(fromOffset); row < this.rowCount && this.offsetOf(row) <= lastOffset; row++) {
@@ -99,7 +106,7 @@ export class WaitingIndex {
     return taken;
   }
 
-  /** These were taken but not delivered. */
+  /** Queues records again whose delivery has failed. */
   putBack(records: readonly WaitingRecord[]): void {
     for (const { offset } of records) {
       const row = this.rowOf(offset);
@@ -205,6 +212,8 @@ export class WaitingIndex {
 
   private push(row: number): void {
     const { heap } = this;
+    const from = this.statuses[row];
+    assert(from === status.undecided || from === status.taken, 'a queued or settled record must not be queued');
     this.statuses[row] = status.queued;
     let at = this.heapSize++;
     for (; at > 0 && this.isBefore(row, heap[(at - 1) >> 1]); at = (at - 1) >> 1) heap[at] = heap[(at - 1) >> 1];

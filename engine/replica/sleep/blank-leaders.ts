@@ -12,9 +12,9 @@ interface Joining {
 }
 
 /**
- * Takes followers without a log into the ISRs of partitions whose leader has none either, and opens nothing for that.
- * A partition that is opened while the controller is being asked goes on with the same `Leadership`, so that its high
- * watermark waits for the follower that may be in sync already.
+ * Adds followers without a log to the ISR of partitions whose leader has no log either, without opening them. Each
+ * partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the `Leadership`,
+ * so that its high watermark waits for a follower that may already be in the ISR.
  */
 export class BlankLeaders {
   private readonly metadata: SharedMetadata;
@@ -37,7 +37,7 @@ export class BlankLeaders {
     const term = partitions.termOf(row);
     this.look(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
-    // Changes of other ISRs wait behind these at the controller.
+    // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
     const nowMs = this.host.clock.monotonicMs();

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { partitionKey } from '../../base/partition-key.ts';
@@ -41,7 +42,15 @@ export interface CallListenerOptions {
 
 const version = 4;
 
-/** Listens to one broker's calls for the partitions that it leads, with one request that always waits there. */
+/**
+ * Long-polls one broker for the partitions that it wants this follower to fetch.
+ *
+ *     asking -> listening, unserved
+ *
+ * An error, or a new registration of the broker, leads back to `asking`. Invariants:
+ * - Responses to requests from before the last return to `asking` are ignored.
+ * - Only a listening one knows calls or sends joins.
+ */
 export class CallListener {
   /** unserved: the broker never calls, because it is Apache Kafka or an older Millrace. */
   state: 'asking' | 'listening' | 'unserved' = 'asking';
@@ -70,6 +79,7 @@ export class CallListener {
   begin(): void {
     this.close();
     this.send(null, (answer) => {
+      assert(this.state === 'asking', 'sleep: a listener learns only once whether its leader calls');
       if (answer === 'unserved') {
         this.close();
         this.state = 'unserved';
@@ -90,8 +100,9 @@ export class CallListener {
     this.options.connection.interrupt();
   }
 
-  /** Only while it is listening. The request ends the wait of the one before it. */
+  /** Asks the leader to add empty replicas to their ISRs. This request also ends the long poll before it. */
   join(joins: readonly BlankJoin[]): void {
+    assert(this.state === 'listening', 'sleep: only a listening follower may ask to join');
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (answer) => {
       if (answer === 'unserved') this.failed();
       else for (const name of answer.refused) this.options.refused(name);
@@ -100,8 +111,8 @@ export class CallListener {
 
   private listen(): void {
     const { settings, lagTimeMaxMs } = this.options;
-    // A new call ends the wait, but only the next request learns that a call has ended. Each request asks all shards
-    // of the leader, so it waits long while there is no call that could end.
+    // A new call ends the long poll, but the end of a call is only reported to the next request. Each request involves
+    // all shards of the leader, so the poll is long while there is no call that could end.
     const idleMs = this.hasCalls ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
     const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.leastListenMs, idleMs);
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (answer) => {
@@ -144,7 +155,7 @@ export class CallListener {
     });
   }
 
-  /** The next connection may lead to another program, so it begins with the question again. */
+  /** The broker may have been replaced by another implementation, so the next connection starts by asking again. */
   private failed(): void {
     this.close();
     this.beginLater(failureDelayMs(this.failures, this.options.settings().backoffMs));

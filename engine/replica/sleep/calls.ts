@@ -13,8 +13,12 @@ interface Waiter {
 }
 
 /**
- * The partitions of a shard whose leader wants its followers to fetch, as a list of changes. A follower that has read
- * the list to its end knows exactly these partitions, so no call is missed, whenever the follower fell asleep.
+ * The partitions of a shard whose leader wants its followers to fetch, as a log of changes. A partition is either
+ * called or not. Invariants:
+ * - Replaying the entries of an edition gives exactly the called partitions, so a follower that has read to the end
+ *   misses no call, whenever it fell asleep.
+ * - Entries are only appended within an edition. When the list is compacted, the edition changes and followers read it
+ *   from the start.
  */
 export class Calls {
   private readonly shard: number;
@@ -58,8 +62,9 @@ export class Calls {
   }
 
   /**
-   * Another shard speaks for these partitions from now on, so followers must forget what this one said about them. A
-   * dismissal would not do, because it could cancel a call of that shard. All waits end, because they may not include it.
+   * These partitions were handed off to another shard, so followers must forget the calls of this one. A dismissal
+   * would not do, because it could cancel a call of the new owner. All long polls end, because they may not include the
+   * new owner.
    */
   release(rows: ReadonlySet<PartitionRow>): void {
     for (const row of rows) this.wanted.delete(row);

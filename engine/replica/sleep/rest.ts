@@ -1,11 +1,12 @@
+import { assert } from '../../base/assert.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import type { Partition } from '../partition.ts';
 
-/** What a partition's rest needs from its shard. */
+/** What the sleep state of a partition needs from its shard. */
 export interface RestKeeper {
-  /** The leader no longer rests: its followers are to be called. */
+  /** The leader has woken, so its followers must be woken too. */
   roused(partition: Partition): void;
-  /** Whether a new object would know all that the leader knows about its ISR. */
+  /** Whether the metadata has the current ISR, so that nothing is lost if the object is dropped. */
   isIsrPublished(partition: Partition): boolean;
   /** How long a replica stays open after its log has changed. */
   idleMs(): number;
@@ -14,8 +15,13 @@ export interface RestKeeper {
 const longAgo = Number.NEGATIVE_INFINITY;
 
 /**
- * Whether an open partition rests. A resting leader does not need its followers to fetch, and a resting follower does
- * not fetch. Only a resting partition is closed. Times are on the clock that all threads share.
+ * Whether an open partition is asleep or awake. A sleeping leader does not need its followers to fetch, and a sleeping
+ * follower does not fetch. A new object starts asleep. A leader wakes when its log changes or a request needs its
+ * followers; a follower wakes when its leader calls it or the metadata changes. Invariants:
+ * - A partition falls asleep only with its high watermark at the log end offset.
+ * - A partition with other replicas is closed only while it is asleep.
+ *
+ * Times are on the clock that all threads share.
  */
 export class Rest {
   private isAsleep = false;
@@ -51,6 +57,12 @@ export class Rest {
   }
 
   fallAsleep(): void {
+    const { log } = this.partition;
+    assert(
+      !this.isAsleep && this.keeper !== undefined,
+      'sleep: only an awake partition that can be woken may fall asleep',
+    );
+    assert(log.highWatermark >= log.logEndOffset, 'sleep: a partition must not fall asleep with uncommitted records');
     this.isAsleep = true;
   }
 
@@ -59,13 +71,13 @@ export class Rest {
     this.isAsleep = false;
   }
 
-  /** A new object rests until something needs other replicas. Without this call it never rests. */
+  /** A new object sleeps until something needs the other replicas. Without this call it never sleeps. */
   begin(keeper: RestKeeper): void {
     this.keeper = keeper;
     this.isAsleep = true;
   }
 
-  /** Notes changes of the open log. A leader needs its followers for these, and for records that are not committed. */
+  /** Notes changes of the open log. A leader wakes if the log has changed or has uncommitted records. */
   look(): void {
     const { log, host } = this.partition;
     const { hasChanged } = this;
@@ -75,7 +87,7 @@ export class Rest {
     if (hasChanged || log.highWatermark < log.logEndOffset) this.rouse();
   }
 
-  /** A leader needs to hear from its followers. */
+  /** Wakes a leader that needs its followers to fetch. */
   rouse(): void {
     const { partition } = this;
     if (partition.leadership === null) return;
@@ -94,7 +106,7 @@ export class Rest {
     this.fetchedMs = nowMs;
   }
 
-  /** Whether every replica in sync has all of the leader's log, and has begun where that does. */
+  /** Whether every in-sync replica has reached both the log end offset and the log start offset of this leader. */
   get isLevelAsLeader(): boolean {
     const { leadership, log } = this.partition;
     if (leadership === null || log.highWatermark < log.nextOffset) return false;
@@ -105,7 +117,7 @@ export class Rest {
     });
   }
 
-  /** Whether the log is what its present leader has committed, no more and no less. */
+  /** Whether the log ends exactly at the high watermark of the current leader. */
   get isLevelAsFollower(): boolean {
     const { log, leaderEpoch, isStill } = this.partition;
     return this.caughtUpEpoch === leaderEpoch && isStill && log.highWatermark === log.logEndOffset;
@@ -116,7 +128,8 @@ export class Rest {
     const { partition, keeper } = this;
     if (!this.isAsleep || keeper === undefined || !partition.hasLog) return false;
     if (partition.isToLead || !partition.isStill) return false;
-    // It may have rested early, and closing costs a flush.
+    // On a crowded shard it may have fallen asleep early. It still stays open for the idle time, because closing costs
+    // a flush.
     if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
     const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);

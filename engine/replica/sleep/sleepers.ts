@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import type { CallCursor } from '../../protocol/wake-calls.ts';
@@ -12,8 +13,9 @@ import type { SleepOptions } from './sleep-options.ts';
 import { SleepingFollowers } from './sleeping-followers.ts';
 
 /**
- * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048). Nothing here says
- * what is committed: a leader that is opened knows nothing of its followers until they fetch, as a new leader does.
+ * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048); `Rest` has the
+ * states. Sleeping never decides what is committed: like a newly elected leader, a reopened one knows nothing about its
+ * followers until they fetch.
  */
 export class Sleepers implements RestKeeper {
   readonly calls: Calls;
@@ -25,7 +27,10 @@ export class Sleepers implements RestKeeper {
   private readonly blank: BlankLeaders;
   /** When each broker last asked for calls. */
   private readonly heardMs = new Map<NodeId, number>();
-  /** No partition that was closed has had a transaction's marker since then, on the clock that all threads share. */
+  /**
+   * An upper bound for the time of the last transaction marker in any closed partition, on the clock that all threads
+   * share.
+   */
   lastMarkerMs = 0;
   private isLooking = false;
 
@@ -50,7 +55,8 @@ export class Sleepers implements RestKeeper {
   }
 
   /** The object of an idle partition is dropped. */
-  closed({ rest }: Partition): void {
+  closed({ rest, hasOtherReplicas }: Partition): void {
+    assert(rest.isResting || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
     this.lastMarkerMs = Math.max(this.lastMarkerMs, rest.neededMs);
   }
 
@@ -58,7 +64,7 @@ export class Sleepers implements RestKeeper {
     this.blank.look(row);
   }
 
-  /** The partition leads these replicas. If it was awake as a follower, it still is. */
+  /** This node leads the partition. If it was awake as a follower, it stays awake and calls the other replicas. */
   leads(partition: Partition, replicas: readonly NodeId[]): void {
     const { identity, rest } = partition;
     this.followers.opened(identity.row);

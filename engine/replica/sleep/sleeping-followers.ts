@@ -16,9 +16,13 @@ interface Leader {
 }
 
 /**
- * Decides which replicas of a shard are opened and fetch. A follower sleeps only while its leader is one that calls,
- * does not call it, and has it in the ISR. Replicas that nobody calls but that have to meet their leader take turns:
- * those outside the ISR, and after a start all that have a log.
+ * Decides which follower replicas of a shard are opened and fetch. A follower sleeps only while all of these hold:
+ * - Its leader supports wake-up calls, and this shard is listening to it.
+ * - The leader is not calling it.
+ * - It is in the ISR and has caught up.
+ *
+ * Some replicas must fetch without being called: those outside the ISR, and after a start all that have a log. They are
+ * queued, so that only a limited number is opened at a time.
  */
 export class SleepingFollowers {
   private readonly replicas: ShardReplicas;
@@ -29,7 +33,7 @@ export class SleepingFollowers {
   private readonly opening = new RowTurns(sleepLimits.openedAtOnce);
   /** Replicas without a log that ask to join the ISR. */
   private readonly joining = new RowTurns(sleepLimits.joinsAtOnce);
-  /** The lists of replicas and directories that were looked at last: neighbours mostly have the same. */
+  /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
   private lastPlace = { replicas: -1, directories: -1, isGone: false };
   private isPlanned = false;
   private isClosed = false;
@@ -177,7 +181,7 @@ export class SleepingFollowers {
     return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   }
 
-  /** A call for a partition that the image does not show so yet is found when it does. */
+  /** Ignores a call that is ahead of the metadata on this broker. It is noticed when the metadata has caught up. */
   private ifLedBy(leader: NodeId, row: PartitionRow, action: (row: PartitionRow) => void): void {
     const { partitions } = this.replicas.metadata;
     if (row >= 0 && partitions.isLive(row) && partitions.leader(row) === leader && this.isOwn(row)) action(row);
@@ -201,7 +205,7 @@ export class SleepingFollowers {
     this.plan();
   }
 
-  /** Not within the call, because more rows may come with the event that brought this one. */
+  /** Schedules the queued work with a short delay, because the current event may add more partitions. */
   private plan(): void {
     if (this.isPlanned || !(this.opening.canBegin || this.mayJoin)) return;
     this.isPlanned = true;

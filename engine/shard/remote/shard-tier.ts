@@ -25,7 +25,14 @@ export interface ShardTierParts {
 
 const statusWaitMs = 10_000;
 
-/** A shard's side of tiered storage. It answers the remote thread, which decides what is copied and deleted. */
+/**
+ * The side of tiered storage that runs on a shard. It serves the remote thread, which decides what is uploaded and
+ * deleted. Invariants:
+ * - A request for a leader epoch has no effect once that epoch is over.
+ * - The highest tiered offset is accepted only if the local log has the same leader epoch there, and local retention
+ *   never passes it (asserted in engine/log/retention.ts).
+ * - The log start offset is never raised above the high watermark.
+ */
 export class ShardTier {
   readonly link: Link;
   readonly reads: ShardReads;

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Compression } from '../../base/codec.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -37,8 +38,14 @@ export interface SenderOptions {
 }
 
 /**
- * Writes the dead letters of one share partition, and archives their records after that. It never gives up: while the
- * topic takes nothing, the records hold the start offset back.
+ * Writes the dead letters of one share partition.
+ *
+ *     idle -> sending -> idle, or backing off -> idle
+ *
+ * Invariants:
+ * - At most one write is in flight.
+ * - A record is archived only after its dead letter is committed. Writes are retried without limit, and until one
+ *   succeeds the records hold the start offset back.
  */
 export class DeadLetterSender {
   isSending = false;
@@ -111,6 +118,7 @@ export class DeadLetterSender {
 
   /** Writes the first of the letters below `upTo`. */
   private write(topic: string, due: readonly GivenUp[], upTo: number, copies: ReadonlyMap<number, Letter>): void {
+    assert(this.isSending && this.retry === undefined, 'dead letters: a write outside of a send');
     const { groupId, partition, records, host, resume } = this.options;
     const origin = { groupId, topic: partition.identity.topic, partition: partition.identity.partition };
     const maxBytes = host.deadLetters.maxBytes(topic);
@@ -130,7 +138,7 @@ export class DeadLetterSender {
         this.failed(problem);
         return;
       }
-      // Only these: records between them may have become due meanwhile.
+      // Only the ranges that were written are archived: records between them may have become due meanwhile.
       for (const { first, last } of due) if (first <= end) records.archive(first, Math.min(last, end));
       host.count('shareDeadLetters', letters.length);
       this.isSending = false;

@@ -20,7 +20,7 @@ const replicationTimeoutMs = 20_000;
 const mostBatchBytes = 1024 * 1024;
 const enableKey = 'errors.deadletterqueue.group.enable';
 const nameKey = 'errors.deadletterqueue.topic.name';
-/** A dead-letter topic may be a retry topic that has one of its own, and so on, this often. */
+/** A dead-letter topic may have a dead-letter topic of its own. This is the max length of such a chain. */
 const longestChain = 8;
 
 /** Null: all is committed. Otherwise why not; some of the letters may have been written. */
@@ -103,7 +103,9 @@ export class DeadLetterWriter {
     }
   }
 
-  /** The broker writes with its own permissions, so a topic must have agreed to that. */
+  /**
+   * Why the topic may not be written to, or null. The broker writes with its own permissions, so the topic must opt in.
+   */
   private problemOf(topic: string, topicRow: number): string | null {
     const { values } = this.options.config.effective;
     const prefix = values.text('errors.deadletterqueue.topic.name.prefix');

@@ -1,8 +1,8 @@
 import type { Seat } from './waiting-fetch.ts';
 
 /**
- * The fetches that wait for one share partition. The member that was served longest ago comes first. A member keeps its
- * turn from one fetch to the next until it is served, so a fetch that runs out of time loses nothing.
+ * The fetches that wait for one share partition, ordered by when their member was last served. A member keeps its
+ * position from one fetch to the next until it is served, so a fetch that times out loses nothing.
  */
 export class FetchQueue {
   /** By rising ticket. */
@@ -55,7 +55,7 @@ export class FetchQueue {
     this.tickets.clear();
   }
 
-  /** Tells the fetches that came since the last call, or all, that there is nothing more for now. */
+  /** Tells the fetches that were added since the last call, or all fetches, that no more records are available now. */
   settle(isOpen: boolean, isForAll = false): void {
     const seats = isForAll ? [...this.seats] : this.asking;
     if (this.asking.length > 0) this.asking = [];

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Timer } from '../../base/clock.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Acknowledgement, type Acquired, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
@@ -20,7 +21,10 @@ import type { FetchSource, Seat } from './waiting-fetch.ts';
 
 /** Without a fetch for so long, the bytes that were read ahead are dropped. */
 const keepsBytesMs = 5_000;
-/** Without a fetch for so long, the group may have expelled its members although their sessions stay. */
+/**
+ * After this long without a fetch the state is checked again: the group may have removed its members and changed its
+ * offsets, although their share sessions remain.
+ */
 const trustsStateMs = 5_000;
 /** Fetches wait so long for a check of the state. After that they may end without records. */
 const waitsForCheckMs = 1_000;
@@ -36,7 +40,7 @@ export interface ShareHost extends SenderHost {
   settingsOf(groupId: string): ShareSettings;
   countAcknowledged(type: number, count: number): void;
   count(what: 'shareLockTimeouts' | 'shareDeadLetters' | 'shareFailedDeadLetterWrites', count: number): void;
-  /** The share partition is of no use any more. */
+  /** The share partition has ended and can be removed. */
   ended(share: LedShare): void;
 }
 
@@ -47,7 +51,18 @@ interface Loaded {
   readonly letters: DeadLetterSender;
 }
 
-/** One share partition while this node leads its partition: it joins records, fetches, stored state and time. */
+/**
+ * One share partition while this node leads its partition. It connects the in-flight records with the waiting fetches,
+ * the share coordinator and the timers.
+ *
+ *     loading -> opening -> serving -> ended
+ *
+ * It is loading while the state is read, and opening until the start offset is stored. It can end in any state.
+ * Invariants:
+ * - The state is loaded once; after a change of leader or a fenced write, a new object loads it again.
+ * - Records are acquired only while it is serving and the stored state is known to be current.
+ * - An acknowledgement succeeds only when the share coordinator has stored it.
+ */
 export class LedShare implements FetchSource {
   readonly key: ShareKey;
   readonly partition: Partition;
@@ -96,13 +111,13 @@ export class LedShare implements FetchSource {
     return loaded.state.isIdle && !loaded.letters.isSending && loaded.records.count(recordState.acquired) === 0;
   }
 
-  /** It is abandoned, and knows nothing that is not stored. */
+  /** It is abandoned and has no state that exists only in memory, so it can be dropped. */
   private get isSpent(): boolean {
     const { records } = this;
     return this.isAbandoned && records!.count(recordState.paused) + records!.count(recordState.deadLetter) === 0;
   }
 
-  /** A fetch names the partition. It may be full before it asks here. */
+  /** A fetch includes this partition. The member joins even if other partitions fill the fetch before it gets here. */
   join(memberId: string, nowMs: number): void {
     this.lastFetchMs = nowMs;
     if (this.loaded !== undefined && !this.queue.has(memberId)) this.loaded.state.isInDoubt = true;
@@ -165,7 +180,7 @@ export class LedShare implements FetchSource {
     if (this.isSpent) this.end(notLoaded);
   }
 
-  /** Everything that waits is told `outcome`. The locks are forgotten. */
+  /** Completes all waiting requests with `outcome`, and drops the acquisition locks. */
   end(outcome: ShareOutcome): void {
     if (this.outcome !== undefined) return;
     this.outcome = outcome;
@@ -178,7 +193,10 @@ export class LedShare implements FetchSource {
     for (const seat of [...this.queue.seats]) seat.fail(outcome);
   }
 
-  /** The locks outlast a new epoch of the same leader. After a larger step another node may have led in between. */
+  /**
+   * Locks survive an epoch bump by one, because the leader is still the same. After a larger step, another node may
+   * have led in between.
+   */
   private stillLeads(): boolean {
     const { partition } = this;
     const hasSkipped = partition.leaderEpoch > this.leaderEpoch + 1;
@@ -194,7 +212,7 @@ export class LedShare implements FetchSource {
     states.read(this.key, this.leaderEpoch, (read) => {
       if (!this.stillLeads()) return;
       const outcome = read.errorCode === 0 ? succeeded : outcomeForMember(read);
-      // Clients take this error in a fetch for a fault of theirs, so the fetches wait.
+      // Clients treat this error in a fetch response as fatal, so the fetches wait instead.
       const isAway = outcome.errorCode === errorCode.COORDINATOR_NOT_AVAILABLE;
       if (isAway && this.queue.memberCount > 0) this.timer = clock.schedule(coordinatorRetryMs, () => this.load());
       else if (isAway) this.end(notLoaded);
@@ -204,7 +222,10 @@ export class LedShare implements FetchSource {
     });
   }
 
-  /** To be fenced is usual: another node leads, or the group's offsets were changed. */
+  /**
+   * Being fenced is normal, and is not logged as a warning: another node leads, or the offsets of the group were
+   * changed.
+   */
   private refused(outcome: ShareOutcome): void {
     const fields = { group: this.key.groupId, partition: this.partition.name, reason: outcome.errorMessage };
     const level = outcome.errorCode === errorCode.NOT_LEADER_OR_FOLLOWER ? 'debug' : 'warn';
@@ -230,12 +251,14 @@ export class LedShare implements FetchSource {
   }
 
   private begin(first: StateRead, from: number): void {
+    assert(this.loaded === undefined && this.outcome === undefined, 'share partition: only a loading one may open');
     const { host, key, partition, queue, settings } = this;
     const { clock, aheads } = host;
     const records = new SharePartition(from, settings);
     records.restore(first.stateBatches, clock.monotonicMs(), this.earlier);
     this.earlier = undefined;
-    // A start that was only chosen is stored at once. Another leader would choose a later one, and skip records.
+    // A start offset from share.auto.offset.reset is stored at once. Otherwise the next leader would choose a later
+    // one, and skip records.
     if (first.startOffset < 0) records.hasChanges = true;
     const resume = (): void => this.work();
     const state = new StoredState({
@@ -257,7 +280,7 @@ export class LedShare implements FetchSource {
     });
   }
 
-  /** Does what is due after any event. An event that this causes is seen to before it returns. */
+  /** Makes progress after any event. If that causes another event, the loop runs again instead of recursing. */
   private work(settlesAll = false): void {
     this.hasWork = true;
     if (this.isWorking) return;

@@ -18,7 +18,7 @@ import { emptyBytes } from '../../protocol/types.ts';
 import { Batches } from '../../share/batches.ts';
 import type { Page } from './read-page.ts';
 
-/** What the share partitions of a shard keep of their logs, together. */
+/** The limit for the read-ahead of all share partitions of a shard together. */
 const mostKeptBytes = 64 * 1024 * 1024;
 /** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
 const mostReadingBytes = 32 * 1024 * 1024;
@@ -101,7 +101,7 @@ export class ReadAhead {
     this.all.note(this, 0);
   }
 
-  /** Adds a page. If it continues what is here, the batches from the one with `neededFrom` on stay. */
+  /** Adds a page. If it continues the current range, the batch with `neededFrom` and all later ones are kept. */
   add(page: Page, neededFrom: number): void {
     this.keepFrom(page.from === this.upTo && this.has(neededFrom) ? neededFrom : this.upTo, page.from);
     const { bytes } = page;
@@ -123,7 +123,10 @@ export class ReadAhead {
     this.all.note(this, this.bytes.buffer.byteLength);
   }
 
-  /** The offset after the batches from the one with `offset` on that fit into `maxBytes`; `offset` if none does. */
+  /**
+   * Starting at the batch with `offset`: the offset after the last batch that fits into `maxBytes`, or `offset` if none
+   * does.
+   */
   endWithin(offset: number, maxBytes: number, takesOneBatch: boolean): number {
     const { batches, positions } = this;
     const first = batches.indexOf(offset);
@@ -166,7 +169,7 @@ export class ReadAhead {
     else for (cursor.openBatch(bytes, at); cursor.next(); ) reach(cursor.offset);
   }
 
-  /** `orFrom`: where it begins if nothing stays. */
+  /** Drops the batches before the one with `offset`. If none remains, the read-ahead begins at `orFrom`. */
   private keepFrom(offset: number, orFrom: number): void {
     const { batches, positions } = this;
     const first = batches.indexOf(offset);

@@ -15,7 +15,9 @@ export interface Page {
   readonly upTo: number;
   readonly bytes: Uint8Array;
   readonly aborted: readonly AbortedTransaction[];
-  /** Control batches stand for records that wait for their time. They must not wake a member each. */
+  /**
+   * Control batches are placeholders for delayed records here. They are skipped, so that each does not wake a member.
+   */
   readonly hidesControl: boolean;
 }
 
@@ -70,7 +72,7 @@ export function readPage(
   });
 }
 
-/** Whether a read would bring nothing, because the tier is still read. The partition's watches are told of its end. */
+/** Whether the page is still being loaded from tiered storage. The waiting fetches are woken when it is there. */
 export function waitsForTier(partition: Partition, from: number, maxBytes: number, readsCommitted: boolean): boolean {
   return from < partition.log.localLogStartOffset && tierPage(partition, from, maxBytes, readsCommitted) === null;
 }

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShareSettings } from '../../share/settings.ts';
@@ -9,7 +10,7 @@ import type { Seat } from './waiting-fetch.ts';
 
 const leastReadBytes = 256 * 1024;
 const tierPageBytes = 1024 * 1024;
-/** Records that came back may lie far before the new ones. A fetch does not read all that is between them. */
+/** Released records may lie far before the new ones. This limits how much of the log between them one fetch reads. */
 const mostBytesAfterReturned = 1024 * 1024;
 /** After so many reads without a pause, other work has its turn. */
 const readsAtOnce = 16;
@@ -25,7 +26,11 @@ export interface DealerOptions {
   resume(): void;
 }
 
-/** Hands the records of one share partition to the fetches in its queue, and reads the log for that. */
+/**
+ * Distributes the records of one share partition to the fetches in its queue, and reads the log for that. It is either
+ * serving or waiting for its one read, until it is closed. Records are acquired only from the bytes that it has read,
+ * so every acquired record can be sent.
+ */
 export class RecordDealer {
   readonly ahead: ReadAhead;
   private readonly options: DealerOptions;
@@ -89,7 +94,7 @@ export class RecordDealer {
     const { endOffset } = this.options.records;
     if (emptyRead.bound === bound && emptyRead.from === (ahead.has(from) ? ahead.upTo : from)) return false;
     if (!ahead.has(from)) return true;
-    // What begins with a gap or a hidden batch is skipped first, so that it does not count as a part of the answer.
+    // A leading gap or hidden batch is skipped first, so that it does not count against the limits of the fetch.
     if (ahead.batches.firstVisible(from) > from) return false;
     const enoughBytes = from < endOffset ? Math.min(fetch.leftBytes, mostBytesAfterReturned) : fetch.leftBytes;
     return ahead.upTo < Math.min(bound, endOffset + this.wantedCount(fetch)) && ahead.bytesFrom(from) < enoughBytes;
@@ -105,6 +110,7 @@ export class RecordDealer {
   }
 
   private read(seat: Seat, needed: number, bound: number): void {
+    assert(!this.isReading, 'share partition: only one read of the log may be in flight');
     const { ahead } = this;
     const { partition, settings, aheads } = this.options;
     const from = ahead.has(needed) ? ahead.upTo : needed;
@@ -127,7 +133,7 @@ export class RecordDealer {
     if (typeof page === 'number') {
       for (const seat of [...this.options.queue.seats]) seat.fail({ errorCode: page, errorMessage: null });
     } else if (page.upTo > page.from) this.ahead.add(page, needed);
-    // What lies in the tier comes later, also if the bound stays.
+    // An empty read of tiered records is tried again, because they may arrive while the bound stays the same.
     else if (page.from >= this.options.partition.log.localLogStartOffset) this.emptyRead = { from: page.from, bound };
   }
 

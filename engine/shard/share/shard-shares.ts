@@ -150,7 +150,7 @@ export class ShardShares {
     if (shares?.size === 0) this.groups.delete(key.groupId);
   }
 
-  /** The first member after a time without any has the state read again. */
+  /** Finds or creates a share partition. If it has had no members for a while, its state is loaded again. */
   private open(groupId: string, item: ShareItem): LedShare | number {
     const partition = this.replicas.find(item.row, item.topicGeneration);
     if (typeof partition === 'number') return partition;

@@ -1,13 +1,16 @@
+import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { type ShareKey, type ShareStateClient, type StateRead, stateResult } from '../../protocol/share-state.ts';
 import type { SharePartition } from '../../share/share-partition.ts';
 
-/** The pause before the share coordinator is asked again. Its client has tried for long by then. */
+/**
+ * The backoff before the next request to the share coordinator. The client has already retried for a long time by then.
+ */
 export const coordinatorRetryMs = 500;
 
-/** What a member is told of an error of the share coordinator, as in Apache Kafka. */
+/** Maps an error of the share coordinator to the error for the member, as Apache Kafka does. */
 export function outcomeForMember({ errorCode: code, errorMessage }: ShareOutcome): ShareOutcome {
   switch (code) {
     case errorCode.NOT_COORDINATOR:
@@ -40,7 +43,7 @@ export interface StoredStateOptions {
   refused(outcome: ShareOutcome): void;
 }
 
-/** What the coordinator has at least, unless an administrator has replaced the state. */
+/** A lower bound for the stored state. It holds unless an administrator has replaced the state. */
 interface Known {
   readonly startOffset: number;
   /** No stored batch reaches this offset. */
@@ -55,8 +58,17 @@ function knownAfter(before: number, state: Pick<StateRead, 'startOffset' | 'stat
 type Told = (outcome: ShareOutcome) => void;
 
 /**
- * Writes the changes of one share partition. One write is under way at a time, and the next has everything that came
- * meanwhile. A write without an answer may have taken effect, so it is repeated and never undone.
+ * Writes the changes of one share partition to the share coordinator.
+ *
+ *     idle     -> checking, writing
+ *     checking -> idle, writing, backing off
+ *     writing  -> idle, backing off
+ *     backing off -> idle
+ *
+ * It can be closed in any state. Invariants:
+ * - At most one request is in flight, and the next write has all changes made in the meantime.
+ * - Nothing is written while the state is in doubt, because that could overwrite offsets that an administrator has set.
+ * - A write without a response may have taken effect, so it is repeated and never rolled back.
  */
 export class StoredState {
   /** The last write failed. No records are handed out then, because their acknowledgements could not be stored. */
@@ -94,7 +106,7 @@ export class StoredState {
     else this.write();
   }
 
-  /** Reads the state again. If it is still this one, the doubt ends and the changes are written. */
+  /** Reads the stored state again. If nobody has replaced it, it is no longer in doubt, and the changes are written. */
   check(): void {
     if (!this.mayAsk) return;
     const { client, clock, key, records, leaderEpoch } = this.options;
@@ -121,7 +133,10 @@ export class StoredState {
     return this.waitingForThis === null && this.retry === undefined && !this.isClosed;
   }
 
-  /** The epoch alone does not tell: two resets can have the same, and a group that is made again counts anew. */
+  /**
+   * Whether the stored state is still the one that was loaded. The state epoch is not enough: two offset resets can
+   * have the same one, and the epochs of a recreated group start again.
+   */
   private isOwn({ stateEpoch, startOffset, stateBatches }: StateRead): boolean {
     const { first, records } = this.options;
     const { known } = this;
@@ -131,6 +146,7 @@ export class StoredState {
   }
 
   private write(): void {
+    assert(!this.isInDoubt && !this.isClosed, 'share state: a write needs a state that is open and not in doubt');
     const { client, key, first, records, leaderEpoch } = this.options;
     const { stateEpoch } = first;
     this.waitingForThis = this.waitingForThis?.concat(this.waitingForNext) ?? this.waitingForNext;
@@ -150,7 +166,8 @@ export class StoredState {
       refused(outcome);
       return;
     }
-    const waiting = this.waitingForThis!;
+    const waiting = this.waitingForThis;
+    assert(waiting !== null, 'share state: a response without a request in flight');
     this.waitingForThis = null;
     if (this.isFailing) {
       records.notStored();

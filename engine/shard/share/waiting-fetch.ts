@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import {
   type Acquired,
@@ -10,7 +11,7 @@ import { emptyBytes } from '../../protocol/types.ts';
 
 /** A partition, as the fetches that wait for it see it. */
 export interface FetchSource {
-  /** Calls `Seat.settle` when the seat has got what there is for it now. */
+  /** Queues the fetch, and calls `Seat.settle` once it has been given all that is available now. */
   offer(seat: Seat): void;
   withdraw(seat: Seat): void;
   readableBytes(): number;
@@ -23,7 +24,7 @@ export class Seat {
   private readonly index: number;
   /** The lowest ticket is served first. -1: the seat is in no queue. */
   ticket = -1;
-  /** The fetch waits for what the partition has now. */
+  /** The partition has been asked for records, and has not called `settle` yet. */
   isAsked = false;
   private isServed = false;
 
@@ -48,6 +49,10 @@ export class Seat {
   }
 
   deliver(records: Uint8Array, acquired: readonly Acquired[]): void {
+    assert(
+      !this.isServed && !this.fetch.isOver,
+      'share fetch: records were acquired for a fetch that cannot take them',
+    );
     this.end({ index: this.index, errorCode: 0, errorMessage: null, records, acquired });
   }
 
@@ -68,8 +73,15 @@ export function refusedDelivery(index: number, errorCode: number, errorMessage: 
 }
 
 /**
- * The part of a ShareFetch that concerns one shard. It has a seat at each partition, and ends when one of them has
- * served it and the others have added what they had.
+ * The part of a ShareFetch that concerns one shard. It waits in the queue of each of its partitions.
+ *
+ *     waiting -> due -> over
+ *
+ * It is due when a partition has served it or its wait has expired, and over when the other partitions have added what
+ * they have. Invariants:
+ * - It responds exactly once, and is in no queue afterwards.
+ * - A partition delivers records to it at most once, and never after it is over, when they would stay locked without
+ *   reaching the member.
  */
 export class WaitingFetch {
   readonly memberId: string;
@@ -84,7 +96,7 @@ export class WaitingFetch {
   private readonly clock: Clock;
   private readonly answer: (deliveries: readonly ShareDelivery[]) => void;
   private timer: Timer | undefined;
-  /** It is answered as soon as no partition is asked any more. */
+  /** It responds as soon as no partition is still being asked. */
   private isDue: boolean;
   /** `minBytes` no longer holds it back. */
   private isReady: boolean;

@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { Fifo } from '../../../base/fifo.ts';
 import { errorCode } from '../../../protocol/errors.ts';
@@ -26,16 +27,27 @@ const pagesAhead = 2;
 const mostAheadBytes = 16 * mib;
 /** Before a read is tried again. */
 const pauseMs = { failed: 500, refused: 100 } as const;
-/** A failure is answered only for a moment. Otherwise its clients would ask again and again without any wait. */
+/** A failure is returned to clients only for this long. Otherwise they would retry in a tight loop. */
 const tellingMs = 20;
 
 interface Page extends TierPage, Cached {
   readonly maxBytes: number;
-  /** How much was read without a jump before this page. */
+  /** How many bytes were read sequentially before this page. */
   readonly runBytes: number;
 }
 
+type ReadState = 'new' | 'queued' | 'reading' | 'backoff' | 'ended';
+
+const successors: Readonly<Record<ReadState, readonly ReadState[]>> = {
+  new: ['queued'],
+  queued: ['reading'],
+  reading: ['backoff', 'ended'],
+  backoff: ['queued', 'ended'],
+  ended: [],
+};
+
 interface Read {
+  state: ReadState;
   readonly partition: Partition;
   readonly of: PartitionPages;
   readonly offset: number;
@@ -59,8 +71,12 @@ interface PartitionPages {
 }
 
 /**
- * The pages of the tier that a shard has or is reading. No request waits for a read: it is answered when its own wait is
- * over, the read goes on, and the next request finds the page.
+ * The pages of tiered storage that a shard has cached or is reading. A fetch does not depend on a read: it responds
+ * when its own wait is over, the read continues, and the next fetch finds the page.
+ *
+ * A read is queued until there is memory for it, and is then sent to the remote thread. After an error it backs off,
+ * and is queued again only if a fetch still wants it (`successors`). It holds memory only while it is reading, and a
+ * page never has records above the high watermark.
  */
 export class PageReads {
   private readonly link: Link;
@@ -132,13 +148,14 @@ export class PageReads {
     const before = of.pages.values().find(({ upTo }) => upTo === offset);
     const runBytes = before === undefined ? 0 : before.runBytes + before.bytes.length;
     const terms = { partition, of, offset, maxBytes, readsCommitted, runBytes, depth };
-    const read: Read = { ...terms, isWanted: false, failure: null, deadline: undefined, into: null };
+    const read: Read = { ...terms, state: 'new', isWanted: false, failure: null, deadline: undefined, into: null };
     of.reads.add(read);
     this.enqueue(read);
     return read;
   }
 
   private enqueue(read: Read): void {
+    enter(read, 'queued');
     read.deadline ??= this.clock.schedule(this.patienceMs(), () => this.overdue(read));
     this.queue.push(read);
     this.sendQueued();
@@ -161,10 +178,11 @@ export class PageReads {
   }
 
   private send(read: Read): void {
+    enter(read, 'reading');
     const { partition, offset, maxBytes, readsCommitted } = read;
     let hasReturned = false;
     const ended = (answer: ReadPage | ReadRefusal): void => {
-      // An answer that comes at once must not wake the watches within the call that began the read.
+      // A synchronous response is deferred, so that waiting fetches are not woken within the call that began the read.
       if (!hasReturned) this.clock.schedule(0, () => ended(answer));
       else {
         this.cache.release(roomFor(read));
@@ -255,8 +273,9 @@ export class PageReads {
     this.tryAgain(read, pauseMs.failed, code);
   }
 
-  /** Watches are woken, so a request that still waits shows that it wants the page. */
+  /** Backs off. The waiting fetches are then woken, and the read is retried if one of them asks for the page again. */
   private tryAgain(read: Read, afterMs: number, code: number): void {
+    enter(read, 'backoff');
     read.isWanted = false;
     this.freeMemory(read);
     this.clock.schedule(afterMs, () => {
@@ -284,11 +303,17 @@ export class PageReads {
   }
 
   private end(read: Read): void {
+    enter(read, 'ended');
     this.freeMemory(read);
     this.endDeadline(read);
     read.of.reads.delete(read);
     read.partition.watches.tell();
   }
+}
+
+function enter(read: Read, state: ReadState): void {
+  assert(successors[read.state].includes(state), 'tiered read: illegal transition');
+  read.state = state;
 }
 
 function roomFor({ maxBytes }: Read): number {

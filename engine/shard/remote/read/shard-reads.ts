@@ -97,7 +97,9 @@ export class ShardReads implements ReplicaTier {
     this.tryLookUp(lookUp);
   }
 
-  /** Returns a function whose first call is passed on; `late` is passed on if there is none in time. */
+  /**
+   * Returns a function that passes its first call on to `done`. If there is none within `limitMs`, `done` gets `late`.
+   */
   private within<T>(limitMs: number, late: T, done: (value: T) => void): (value: T) => void {
     let isOver = false;
     const end = (value: T): void => {

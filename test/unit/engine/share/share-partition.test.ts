@@ -322,3 +322,22 @@ test('in random courses no record is locked twice, lost, early or delivered too 
     assert.doesNotThrow(() => new Course(seed).run(), `seed ${seed}`);
   }
 });
+
+test('stored batches trip no assertion, even if they overlap, have unknown states or have huge offsets', () => {
+  const random = new SeededRandom(1);
+  for (let round = 0; round < 500; round++) {
+    const queue = new Queue('0-9 10-19! 20-29', { backoffMs: 100 * (round % 2), backoffMaxMs: 1000 });
+    const stored = Array.from({ length: 5 }, () => ({
+      firstOffset: random.below(35) - 5,
+      lastOffset: random.below(20) === 0 ? 2 ** 62 : random.below(35) - 5,
+      deliveryState: random.below(9) - 1,
+      deliveryCount: random.below(7),
+    }));
+    queue.records.restore(stored, 0);
+    queue.records.expire(10_000);
+    for (const { firstOffset, lastOffset } of queue.acquire()) {
+      assert.equal(queue.settle('a', [firstOffset, lastOffset, accept]), 'NONE');
+    }
+    assert.equal(queue.records.count(recordState.acquired), 0);
+  }
+});

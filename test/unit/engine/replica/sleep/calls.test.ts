@@ -142,3 +142,9 @@ test('rows get their turns in order, and no more than the limit at a time', () =
   assert.deepEqual(turns.expire(6), [1]);
   assert.deepEqual(turns.begin(10, 8), [5]);
 });
+
+test('a follower cannot ask to join before it knows that its leader calls', () => {
+  const { listener } = listening();
+  listener.close();
+  assert.throws(() => listener.join([]), /only a listening follower/);
+});

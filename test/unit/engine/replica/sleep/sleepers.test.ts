@@ -234,3 +234,28 @@ test('a sleeping partition wakes although its leader accepts no new connection',
   for (const index of [0, 3]) await produce(cluster, 1, 1, index);
   assert.equal(connects.mock.callCount(), 0);
 });
+
+test('a partition cannot fall asleep twice or with uncommitted records, nor be closed while it is awake', async () => {
+  const cluster = await start();
+  assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
+  const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
+  assert.throws(() => leader.rest.fallAsleep(), /only an awake partition/);
+  cluster.kill(3);
+  cluster.produce(1, 0, testBatch(), () => {});
+  await until(cluster, () => leader.log.logEndOffset === 1, 'the leader has the record');
+  assert.throws(() => leader.rest.fallAsleep(), /uncommitted records/);
+  assert.throws(() => cluster.nodes.get(1)!.shards[0]!.replicas.sleepers!.closed(leader), /must be asleep/);
+});
+
+test('a sleeping leader wakes as soon as a change of its log is announced', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1, 3);
+  await untilAsleep(cluster);
+  assert.equal(await cluster.endOffsetAt(1, 0, -1), 3);
+  const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
+  leader.logChanged('config');
+  assert.ok(leader.rest.isResting);
+  leader.log.deleteRecordsBefore(2);
+  leader.logChanged('start');
+  assert.ok(!leader.rest.isResting);
+});

@@ -8,23 +8,18 @@ import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
 import { apiKey } from '../protocol/api-table.ts';
-import { encodeAnswer, isTooLong } from '../protocol/encode-answer.ts';
-import { errorCode, errorMessage } from '../protocol/errors.ts';
+import { errorCode } from '../protocol/errors.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
-import { ProtocolError } from '../protocol/protocol-error.ts';
-import { Reader } from '../protocol/reader.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import { Writer } from '../protocol/writer.ts';
-import type { AnyChecked } from '../security/checks/check.ts';
-import type { Identity } from '../security/identity.ts';
 import { anonymous } from '../security/principal.ts';
 import { abortRecords, bootstrapRecords } from './activation.ts';
 import { Admission, type AdmissionOptions } from './admission.ts';
-import { type ApiCall, loadCall, loadedCall } from './api-calls.ts';
+import type { ApiCall } from './api-calls.ts';
 import { BrokerFencing } from './broker-fencing.ts';
 import { BrokerSessions } from './broker-sessions.ts';
 import type { ConfigRules } from './config-rules.ts';
 import type { ControllerObserver } from './controller-observer.ts';
+import { ControllerRequests, type RequestContext, type RespondWithBody } from './controller-requests.ts';
 import type { ControllerSettings, Decision, DecisionContext } from './decision.ts';
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
 import { LeaderUpkeep } from './leader-upkeep.ts';
@@ -61,23 +56,6 @@ export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, Brok
   committed(changes: ImageChanges): void;
 }
 
-/** The client or broker that sent a request. */
-export interface RequestContext {
-  readonly identity: Identity;
-  readonly clientId: string | null;
-  /** The request comes from the broker in this process, not through a listener. */
-  readonly isOwnBroker?: boolean;
-  /** Stands for the connection to the controller's listener; absent if the request comes from this process. */
-  readonly connection?: object;
-  /** As the client has named it in ApiVersions. */
-  readonly softwareName?: string;
-  /** False: a client asks the controller itself, and no broker has seen the request. */
-  readonly isForwarded?: boolean;
-}
-
-/** Gets the response's body, without header. Null: the request could not be read; close the connection. */
-export type RespondWithBody = (body: Uint8Array | null) => void;
-
 /**
  * The controller decides admin requests, writes the records, and answers when they are committed. Requests from this
  * process's own broker and its clients also wait until every shard has applied the records. Other brokers wait for
@@ -95,8 +73,7 @@ export class Controller {
   readonly #tasks: readonly PeriodicTask[];
   /** Elects leaders that an earlier controller, or a decision without room for more, left to be elected. */
   readonly #elections: PeriodicTask;
-  /** How many requests wait for their codec and decision to be loaded. */
-  #loading = 0;
+  readonly #requests: ControllerRequests;
   /** -1 while this node does not lead. */
   #epoch: LeaderEpoch = -1;
   #tick: Timer | null = null;
@@ -108,6 +85,14 @@ export class Controller {
     this.#awaitingShards = new WaitingRequests(options.clock);
     this.#sessions = new BrokerSessions(options.sessionTimeoutMs);
     this.#admission = new Admission(options);
+    this.#requests = new ControllerRequests({
+      admission: this.#admission,
+      clientLog: options.clientLog,
+      observer: options.observer,
+      isActive: () => this.isActive,
+      pendingRequests: () => this.pendingRequests,
+      decide: (...request) => this.#decide(...request),
+    });
     const { clock, logger, settings } = options;
     this.#lost = new LostBrokers({
       ...options,
@@ -145,31 +130,12 @@ export class Controller {
 
   /** The number of requests without an answer so far. */
   get pendingRequests(): number {
-    return this.#awaitingCommit.size + this.#awaitingShards.size + this.#loading;
+    return this.#awaitingCommit.size + this.#awaitingShards.size + this.#requests.loadingCount;
   }
 
   /** Decides one request. `respond` is called once, in this or a later turn. */
   handle(apiKey: number, version: number, body: Uint8Array, context: RequestContext, respond: RespondWithBody): void {
-    const call = loadedCall(apiKey);
-    if (call !== undefined) {
-      this.#run(call, version, body, context, respond);
-      return;
-    }
-    // The body may lie in memory that is reused before the codec is loaded.
-    const kept = body.slice();
-    this.#loading++;
-    loadCall(apiKey).then(
-      (found) => {
-        this.#loading--;
-        if (found === null) respond(null);
-        else this.#run(found, version, kept, context, respond);
-      },
-      (error: unknown) => {
-        this.#loading--;
-        this.#options.clientLog.error({ apiKey, error }, 'an api of the controller cannot be loaded');
-        respond(null);
-      },
-    );
+    this.#requests.handle(apiKey, version, body, context, respond);
   }
 
   /** Every shard has applied the image up to and including `imageOffset`. */
@@ -265,58 +231,6 @@ export class Controller {
     this.#options.committed(changes);
     this.#awaitingCommit.reached(changes.imageOffset);
     if (changes.brokersChanged) this.#lost.brokersChanged();
-  }
-
-  #run(call: ApiCall, version: number, body: Uint8Array, from: RequestContext, respond: RespondWithBody): void {
-    const { clientLog } = this.#options;
-    let request: never;
-    try {
-      request = call.request.decode(new Reader(body), version) as never;
-    } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
-      clientLog.warn({ ...from, version, error: error.message }, 'a request to the controller cannot be read');
-      respond(null);
-      return;
-    }
-    const refuse = (code: number, message: string | null = null) =>
-      respond(this.#encode(call, call.refuse(request, code, message, version), version, from));
-    if (!this.isActive) {
-      refuse(errorCode.NOT_CONTROLLER);
-      return;
-    }
-    const timeoutMs = call.timeoutMs(request);
-    // Heartbeats are always accepted, or brokers would be fenced; each broker sends one at a time.
-    const isFull = this.pendingRequests >= controllerLimits.waitingRequests && call.apiKey !== apiKey.BrokerHeartbeat;
-    if (timeoutMs <= 0 || isFull) {
-      refuse(errorCode.REQUEST_TIMED_OUT);
-      return;
-    }
-    const checked: AnyChecked =
-      from.isOwnBroker === true ? { request } : this.#admission.run(call.check, version, request, from.identity);
-    if ('refusal' in checked) refuse(checked.refusal, errorMessage(checked.refusal));
-    else if ('answer' in checked) respond(this.#encode(call, checked.answer, version, from));
-    else {
-      const { complete = (response: never) => response } = checked;
-      this.#decide(call, version, checked.request as never, from, timeoutMs, (response) =>
-        respond(response === null ? null : this.#encode(call, complete(response as never), version, from)),
-      );
-    }
-  }
-
-  /** Null if no answer can be written: text that is not valid UTF-8 grew when it was decoded. */
-  #encode(call: ApiCall, response: object, version: number, from: RequestContext): Uint8Array | null {
-    const { clientLog, observer } = this.#options;
-    if (from.isOwnBroker !== true) observer?.answered(call.apiKey, response);
-    const writer = new Writer();
-    try {
-      encodeAnswer(call.response, writer, response, version);
-    } catch (error) {
-      const message = 'an answer of the controller cannot be written';
-      if (isTooLong(error)) clientLog.warn({ ...from, version, error: error.message }, message);
-      else clientLog.error({ ...from, version, error }, message);
-      return null;
-    }
-    return writer.toBytes();
   }
 
   #decide(

@@ -6,7 +6,6 @@ import type { Logger } from '../base/logger.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import type { Random } from '../base/random.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import { splitBatches } from '../protocol/records/split-batches.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   ElectionState,
@@ -17,7 +16,6 @@ import type {
   RaftRequest,
   RaftResponse,
   ReplicaKey,
-  ReplicatedBatch,
   Voter,
 } from '../raft/types.ts';
 import { sameReplica } from '../raft/voter-set.ts';
@@ -33,8 +31,10 @@ import type { MetadataRecordCodec } from './metadata-record-codec.ts';
 import { describedQuorum } from './quorum-description.ts';
 import { encodeQuorumState, quorumStateFileName } from './quorum-state-file.ts';
 import { RaftDelivery } from './raft-delivery.ts';
+import { RaftFlusher } from './raft-flusher.ts';
 import type { RaftLog } from './raft-log.ts';
-import { controlBatch, MetadataBatchWriter, replicatedBatch } from './raft-records.ts';
+import { controlBatch, MetadataBatchWriter } from './raft-records.ts';
+import { RaftReplies } from './raft-replies.ts';
 import { type RaftStorage, startOfLog } from './raft-startup.ts';
 import { SnapshotKeeper, type SnapshotSettings } from './snapshot-keeper.ts';
 
@@ -56,12 +56,6 @@ export interface RaftDriverOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-interface Reply {
-  readonly answer: (response: RaftResponse) => void;
-  /** The most bytes of records or of a snapshot that the answer may have. */
-  readonly maxBytes: number;
-}
-
 /**
  * Runs the Raft machine: carries out its effects on disk, network and listeners, and turns their results into events.
  * Events are taken one after the other; what a listener causes within a call waits its turn.
@@ -75,6 +69,8 @@ export class RaftDriver implements MetadataLog {
   readonly #batches: MetadataBatchWriter;
   readonly #keeper: SnapshotKeeper;
   readonly #election: ElectionStore;
+  readonly #flusher: RaftFlusher;
+  readonly #replies: RaftReplies;
   /** Events that wait for their turn, and effects of events that were taken out of turn. */
   #queue: (RaftEvent | readonly RaftEffect[])[] = [];
   #busy = false;
@@ -84,12 +80,6 @@ export class RaftDriver implements MetadataLog {
   #isLoaded = false;
   #closed = false;
   #timer: Timer | null = null;
-  #flushing = false;
-  #installing = false;
-  #flushedTo: Offset;
-  #truncatedTo = Number.POSITIVE_INFINITY;
-  #replies = new Map<number, Reply>();
-  #nextRequest = 1;
   #handedOver: (() => void) | null = null;
 
   constructor(storage: RaftStorage, options: RaftDriverOptions) {
@@ -111,7 +101,13 @@ export class RaftDriver implements MetadataLog {
     });
     this.#batches = new MetadataBatchWriter(checksum, codec);
     this.#keeper = new SnapshotKeeper(storage, options, this.#delivery, (error) => this.#fail(error));
-    this.#flushedTo = this.#log.end().offset;
+    this.#replies = new RaftReplies(this.#log, this.#keeper, (error) => this.#fail(error));
+    this.#flusher = new RaftFlusher({
+      log: this.#log,
+      mayFlush: () => !this.#election.isPersisting && !this.#closed,
+      flushed: (offset) => this.#post({ type: 'flushed', offset }),
+      failed: (error) => this.#fail(error),
+    });
     this.#raft = new Raft({
       options: options.raft,
       log: {
@@ -250,7 +246,7 @@ export class RaftDriver implements MetadataLog {
     this.#busy = true;
     try {
       write();
-      this.#flush();
+      this.#flusher.flush();
     } catch (error) {
       this.#fail(error);
       throw new MetadataLogError('not-leader', `the metadata log failed: ${String(error)}`);
@@ -304,8 +300,7 @@ export class RaftDriver implements MetadataLog {
     answer: (response: RaftResponse) => void,
     maxBytes = metadataLogLimits.readBytes,
   ): void {
-    const id = this.#nextRequest++;
-    this.#replies.set(id, { answer, maxBytes: Math.min(maxBytes, metadataLogLimits.readBytes) });
+    const id = this.#replies.add(answer, maxBytes);
     this.#post({ type: 'request', id, request });
   }
 
@@ -366,7 +361,7 @@ export class RaftDriver implements MetadataLog {
       for (let next = this.#queue.shift(); next !== undefined && !this.#closed; next = this.#queue.shift()) {
         const effects = 'type' in next ? this.#raft.step(next, this.#options.clock.monotonicMs()) : next;
         for (const effect of effects) this.#perform(effect);
-        this.#flush();
+        this.#flusher.flush();
       }
     } catch (error) {
       this.#fail(error);
@@ -402,8 +397,7 @@ export class RaftDriver implements MetadataLog {
         for (const batch of effect.batches) this.#log.append(batch.bytes);
         return;
       case 'truncate':
-        this.#truncatedTo = Math.min(this.#truncatedTo, effect.offset);
-        this.#flushedTo = Math.min(this.#flushedTo, effect.offset);
+        this.#flusher.truncated(effect.offset);
         return this.#log.truncate(effect.offset, (error) => {
           if (error !== null) this.#fail(error);
         });
@@ -416,7 +410,7 @@ export class RaftDriver implements MetadataLog {
       }
       case 'respond': {
         const { id, response, readFrom } = effect;
-        return this.#election.hold(() => this.#respond(id, response, readFrom));
+        return this.#election.hold(() => this.#replies.respond(id, response, readFrom));
       }
       case 'high-watermark':
         return this.#delivery.highWatermark(effect.offset);
@@ -432,11 +426,9 @@ export class RaftDriver implements MetadataLog {
       case 'snapshot-bytes':
         return this.#keeper.receive(effect.id, effect.positionBytes, effect.bytes);
       case 'snapshot-complete':
-        // Until the installation is done, the log's end is the snapshot's, which Raft does not know yet.
-        this.#installing = true;
+        this.#flusher.installingSnapshot();
         return this.#keeper.install(effect.id, (content) => {
-          this.#installing = false;
-          this.#flushedTo = this.#log.end().offset;
+          this.#flusher.snapshotInstalled();
           this.#post(content === null ? { type: 'snapshot-damaged' } : { type: 'snapshot-installed', ...content });
         });
     }
@@ -444,46 +436,8 @@ export class RaftDriver implements MetadataLog {
 
   #persist(state: ElectionState) {
     this.#election.persist(encodeQuorumState(state, this.#raft.kraftVersion, this.#raft.voters), (error) => {
-      if (error === null) this.#flush();
+      if (error === null) this.#flusher.flush();
       else this.#fail(error);
-    });
-  }
-
-  /** One flush at a time; later writes share the next one. Nothing in a term counts before the term is durable. */
-  #flush(): void {
-    const target = this.#log.end().offset;
-    if (this.#flushing || this.#installing || this.#election.isPersisting || this.#closed) return;
-    if (target <= this.#flushedTo) return;
-    this.#flushing = true;
-    this.#truncatedTo = Number.POSITIVE_INFINITY;
-    this.#log.flush((error) => {
-      this.#flushing = false;
-      if (error !== null) return this.#fail(error);
-      const offset = Math.min(target, this.#truncatedTo);
-      if (offset > this.#flushedTo) {
-        this.#flushedTo = offset;
-        this.#post({ type: 'flushed', offset });
-      }
-      this.#flush();
-    });
-  }
-
-  #respond(id: number, response: RaftResponse, readFrom: Offset) {
-    const reply = this.#replies.get(id);
-    this.#replies.delete(id);
-    assert(reply !== undefined, `request ${id} is answered twice`);
-    const { answer, maxBytes } = reply;
-    if (response.kind === 'fetch-snapshot') return this.#keeper.serve(response, maxBytes, answer);
-    if (response.kind !== 'fetch' || readFrom < 0) return answer(response);
-    this.#log.read(readFrom, this.#log.end().offset, maxBytes, (error, bytes) => {
-      if (error !== null) return this.#fail(error);
-      let batches: ReplicatedBatch[];
-      try {
-        batches = splitBatches(bytes).map(replicatedBatch);
-      } catch (broken) {
-        return this.#fail(broken);
-      }
-      answer({ ...response, batches });
     });
   }
 

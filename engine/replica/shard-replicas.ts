@@ -1,6 +1,4 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
-import { partitionDirectoryName } from '../log/file-names.ts';
-import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
@@ -8,7 +6,7 @@ import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
-import { flushAndClose, logFailed } from './close-log.ts';
+import { flushAndClose } from './close-log.ts';
 import { DamagedLogs } from './damaged-logs.ts';
 import { DirectoryChoice } from './directory-choice.ts';
 import type { PartitionSource } from './fetch-group.ts';
@@ -19,9 +17,9 @@ import { LogRetirement } from './log-retirement.ts';
 import { NameLocks } from './name-locks.ts';
 import { Partition } from './partition.ts';
 import { identityOf } from './partition-identity.ts';
-import { PartitionLogOpener } from './partition-log-opener.ts';
 import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
+import { ReplicaStorage } from './replica-storage.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
 import { Sleepers } from './sleep/sleepers.ts';
 
@@ -62,11 +60,10 @@ export class ShardReplicas implements PartitionSource {
   /** Logs that a dead process left open. Their replicas are opened after recovery, or when a request names them. */
   private readonly unrecovered = new Set<PartitionRow>();
   readonly names = new NameLocks();
-  private readonly retirement: LogRetirement;
   readonly choice: DirectoryChoice;
   readonly moves: LogMoves;
   readonly handoff: ReplicaHandoff;
-  private readonly opener: PartitionLogOpener;
+  private readonly storage: ReplicaStorage;
   private readonly damaged: DamagedLogs;
   /** Dropped partitions whose logs are being closed, and callbacks for when the last of them is. */
   private readonly closing = new Set<Partition>();
@@ -79,13 +76,19 @@ export class ShardReplicas implements PartitionSource {
 
   constructor(options: ShardReplicasOptions) {
     this.options = options;
-    this.retirement = new LogRetirement(options.host, options.environment.random);
+    const retirement = new LogRetirement(options.host, options.environment.random);
     const { nodeId, metadata, directories, host, environment } = options;
     this.choice = new DirectoryChoice({ nodeId, metadata, directories, isCordoned: (root) => host.isCordoned(root) });
     const { runtime } = metadata;
-    const { retirement } = this;
     this.damaged = new DamagedLogs({ nodeId, metadata, host, retirement });
-    this.opener = new PartitionLogOpener({ runtime, environment, host, retirement, damaged: this.damaged });
+    this.storage = new ReplicaStorage(this, options, {
+      partitions: this.partitions,
+      closedHere: this.closedHere,
+      retirement,
+      damaged: this.damaged,
+      isClosing: () => this.isClosing,
+      refillIfDamaged: (row) => this.refillIfDamaged(row),
+    });
     this.moves = new LogMoves({
       host,
       environment,
@@ -361,25 +364,7 @@ export class ShardReplicas implements PartitionSource {
     this.unrecovered.delete(removed.row);
     partition?.forget(code);
     for (const { identity, published } of this.closing) if (identity.row === removed.row) published.forget();
-    const name = partitionDirectoryName(removed.topic, removed.partition);
-    this.names.run(name, (release) => {
-      const disk = partition?.disk ?? directory?.disk;
-      const retired: LogDone<string | null> = (error, renamed) => {
-        if (directory !== undefined) Atomics.sub(directory.logs, 0, 1);
-        this.retirement.retired(name, disk, error, renamed);
-        // After a crash, the old log's checkpoint entries would be applied to a replica that was assigned back.
-        if (removed.topicDeleted) release();
-        else this.options.host.writeCheckpoints('all', release);
-      };
-      const retire = (): void => {
-        if (partition?.hasLog === true) partition.log.retire(this.retirement.randomHex(), retired);
-        else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
-        else release();
-      };
-      if (partition !== undefined && this.moves.directoryOf(partition) >= 0) this.moves.cancel(partition, retire);
-      else if (futureDirectory === undefined) retire();
-      else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
-    });
+    this.storage.retire(removed, partition, directory, futureDirectory);
   }
 
   /**
@@ -433,61 +418,7 @@ export class ShardReplicas implements PartitionSource {
     const term = metadata.partitions.termOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
-    this.names.run(partition.name, (release) => this.openPartition(partition, release));
+    this.names.run(partition.name, (release) => this.storage.open(partition, release));
     return partition;
-  }
-
-  private openPartition(partition: Partition, release: () => void): void {
-    const { row } = partition.identity;
-    // The topic was deleted before the log could be opened.
-    if (this.partitions.get(row) !== partition) {
-      partition.opened(undefined, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
-      release();
-      return;
-    }
-    const index = this.choice.directoryOf(row, partition.name);
-    const directory = this.options.directories[index];
-    if (directory === undefined) {
-      partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
-      release();
-      return;
-    }
-    const { runtime } = this.options.metadata;
-    const isNew = runtime.logDirectory(row) < 0;
-    if (isNew) {
-      runtime.setLogDirectory(row, index);
-      Atomics.add(directory.logs, 0, 1);
-    }
-    const isClosedHere = this.closedHere.has(row);
-    // Files in the place of a new log were left by a shard that died while it removed them.
-    const isClosedWell = !isNew && (directory.isClean || isClosedHere);
-    this.opener.open(directory, partition, isNew, isClosedWell, (error, log) => {
-      if (error !== null) {
-        this.notOpened(directory, partition, isNew, error);
-        release();
-        return;
-      }
-      this.opener.publish(partition, log, this.partitions.get(row) === partition, () => {
-        partition.opened(log, 0, directory.disk);
-        if (this.isClosing) release();
-        else this.moves.resume(partition, isClosedHere, release);
-      });
-    });
-  }
-
-  private notOpened(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
-    const { row } = partition.identity;
-    logFailed(partition, directory.disk, error, 'a log could not be opened');
-    if (this.partitions.get(row) === partition) {
-      // The log is not known to be broken, or has no files: the next request tries again.
-      if (isNew || !(error instanceof LogError)) this.partitions.delete(row);
-      if (isNew) {
-        this.options.metadata.runtime.setLogDirectory(row, -1);
-        Atomics.sub(directory.logs, 0, 1);
-      }
-      this.opener.failed(directory, partition, error);
-    }
-    partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
-    this.refillIfDamaged(row);
   }
 }

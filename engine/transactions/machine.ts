@@ -6,7 +6,6 @@ import type { MachineEffect, Moment, TopicMachine, Waiter } from '../base/topic-
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type {
-  ProducerReply,
   TransactionApi,
   TransactionCall,
   TransactionMarkers,
@@ -14,18 +13,10 @@ import type {
   TransactionReply,
 } from '../protocol/transaction-calls.ts';
 import { describeTransactions, listTransactions } from './describe.ts';
+import { decisionOn, markersOf, producerReply } from './messages.ts';
 import { assertFollows, isEnding, noEpoch, noProducerId, type Transaction } from './transaction.ts';
 import type { TransactionRecord } from './transaction-records.ts';
-import {
-  completed,
-  decideAddPartitions,
-  decideEnd,
-  decideInit,
-  fenced,
-  newTransaction,
-  type TransactionDecision,
-  verifyPartition,
-} from './transitions.ts';
+import { completed, fenced, newTransaction, type TransactionDecision, verifyPartition } from './transitions.ts';
 import type { TransactionConfig, TransactionEntry, WaitableCall } from './types.ts';
 
 export interface TransactionMachineOptions {
@@ -208,10 +199,12 @@ export class TransactionMachine implements Machine {
       this.wait(entry, call, waiter, this.hold.atMs + limits.longestWaitMs);
       return;
     }
-    const decision = this.isSettled(entry) ? this.decisionOn(entry.transaction, call) : concurrent;
+    const decision = this.isSettled(entry)
+      ? decisionOn(entry.transaction, call, this.config().clusterVersion, this.now.wallMs)
+      : concurrent;
     if (decision.kind === 'needs-producer-id') {
       assert(call.api !== 'addPartitions', 'transactions: partitions need no producer id');
-      this.answerProducer(call, waiter, 0, null, true);
+      this.answer(waiter, call.api, producerReply(0, null, true));
     } else if (decision.kind === 'next') {
       this.record(entry, decision.next, (code) => this.conclude(call, waiter, code, decision.next));
     } else if (decision.kind === 'fence') {
@@ -240,21 +233,6 @@ export class TransactionMachine implements Machine {
     const entry: TransactionEntry = { id: call.transactionalId, transaction, abortAtMs, pending: null, waiting: [] };
     if (call.freshProducerId !== null) this.keep(entry);
     return entry;
-  }
-
-  private decisionOn(transaction: Transaction, call: WaitableCall): TransactionDecision {
-    const { wallMs } = this.now;
-    switch (call.api) {
-      case 'initProducerId': {
-        if (transaction.producerId === noProducerId) return { kind: 'needs-producer-id' };
-        const expected = call.producerId === noProducerId ? null : call;
-        return decideInit(transaction, call.timeoutMs, expected, call.freshProducerId, wallMs);
-      }
-      case 'addPartitions':
-        return decideAddPartitions(transaction, call, partitionsOf(call.topics), call.clientVersion, wallMs);
-      case 'endTransaction':
-        return decideEnd(transaction, call, this.config().clusterVersion, call.freshProducerId, wallMs);
-    }
   }
 
   private wait(entry: TransactionEntry, call: WaitableCall, waiter: Waiter, untilMs: number): void {
@@ -298,30 +276,13 @@ export class TransactionMachine implements Machine {
     if (this.blocked.size > 0) this.deadlines.set(this.patience, nowMs + limits.lookAgainMs);
   }
 
-  private conclude(call: WaitableCall, waiter: Waiter, code: number, transaction: Transaction): void {
+  private conclude(call: WaitableCall, waiter: Waiter, code: number, transaction: Transaction | null): void {
     if (call.api === 'addPartitions') this.answer(waiter, call.api, { errorCode: code });
-    else this.answerProducer(call, waiter, code, transaction, false);
+    else this.answer(waiter, call.api, producerReply(code, transaction, false));
   }
 
   private refuse(call: WaitableCall, waiter: Waiter, code: number): void {
-    if (call.api === 'addPartitions') this.answer(waiter, call.api, { errorCode: code });
-    else this.answerProducer(call, waiter, code, null, false);
-  }
-
-  private answerProducer(
-    call: Exclude<WaitableCall, { api: 'addPartitions' }>,
-    waiter: Waiter,
-    code: number,
-    transaction: Transaction | null,
-    needsProducerId: boolean,
-  ): void {
-    const reply: ProducerReply = {
-      errorCode: code,
-      producerId: code === 0 && transaction !== null ? clientsId(transaction) : noProducerId,
-      epoch: code === 0 && transaction !== null ? clientsEpoch(transaction) : noEpoch,
-      needsProducerId,
-    };
-    this.answer(waiter, call.api, reply);
+    this.conclude(call, waiter, code, null);
   }
 
   private answer<A extends TransactionApi>(waiter: Waiter, _api: A, reply: TransactionReplies[A]): void {
@@ -350,22 +311,8 @@ export class TransactionMachine implements Machine {
 
   /** The end is recorded and will not change any more: the partitions are told. */
   private end(entry: TransactionEntry): void {
-    const { id, transaction } = entry;
-    const { producerId, epoch, partitions, state, clientVersion } = transaction;
-    if (partitions.size === 0) {
-      this.complete(entry);
-      return;
-    }
-    const topics = Array.from(partitions, ([topic, indexes]) => ({ topic, partitions: [...indexes] }));
-    const message: TransactionMarkers = {
-      transactionalId: id,
-      producerId,
-      epoch,
-      isCommit: state === 'PrepareCommit',
-      topics,
-      transactionVersion: clientVersion,
-    };
-    this.effects.push({ kind: 'send', message });
+    if (entry.transaction.partitions.size === 0) this.complete(entry);
+    else this.effects.push({ kind: 'send', message: markersOf(entry) });
   }
 
   private markersWritten(call: Extract<TransactionCall, { api: 'markersWritten' }>): void {
@@ -462,20 +409,3 @@ export class TransactionMachine implements Machine {
 }
 
 const concurrent: TransactionDecision = { kind: 'answer', errorCode: errorCode.CONCURRENT_TRANSACTIONS };
-
-/** A client whose epochs are used up gets the next producer id already with the answer to its last end. */
-function clientsId({ producerId, nextProducerId }: Transaction): bigint {
-  return nextProducerId === noProducerId ? producerId : nextProducerId;
-}
-
-function clientsEpoch({ epoch, nextProducerId }: Transaction): number {
-  return nextProducerId === noProducerId ? epoch : 0;
-}
-
-function partitionsOf(topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]) {
-  const partitions = new Map<string, Set<number>>();
-  for (const { topic, partitions: indexes } of topics) {
-    partitions.set(topic, (partitions.get(topic) ?? new Set<number>()).union(new Set(indexes)));
-  }
-  return partitions;
-}

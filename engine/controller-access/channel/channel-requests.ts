@@ -1,4 +1,4 @@
-import type { RequestContext, RespondWithBody } from '../../controller/controller.ts';
+import type { RequestContext, RespondWithBody } from '../../controller/controller-requests.ts';
 import { hasErrorCode } from '../../metrics/error-codes.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';

@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
-import type { Controller, RespondWithBody } from '../../controller/controller.ts';
+import type { Controller } from '../../controller/controller.ts';
+import type { RespondWithBody } from '../../controller/controller-requests.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import type { MetadataLog } from '../../quorum/metadata-log.ts';

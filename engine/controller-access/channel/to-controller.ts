@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { loadCall } from '../../controller/api-calls.ts';
-import type { RequestContext } from '../../controller/controller.ts';
+import type { RequestContext } from '../../controller/controller-requests.ts';
 import { WaitingRequests } from '../../controller/waiting-requests.ts';
 import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
 import { encodeAnswer } from '../../protocol/encode-answer.ts';

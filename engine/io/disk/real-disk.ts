@@ -13,12 +13,12 @@ import {
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
+import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
 import { durableOperations as durable, SyncFailure, syncRename, writeFiles } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
-import { GatheredWrites } from './gathered-writes.ts';
 import { Loan } from './loan.ts';
 import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
@@ -27,7 +27,7 @@ import { Preallocation } from './preallocation.ts';
 import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';
 import { RenameGate } from './rename-gate.ts';
 import { SpeedPolicy } from './speed-policy.ts';
-import { readFully, readNow, totalBytes, writeNow, writePooled } from './transfer.ts';
+import { readFully, totalBytes, writePooled } from './transfer.ts';
 
 export interface RealDiskOptions {
   /** Absolute path of the log directory, which exists. */
@@ -71,8 +71,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   /** Files being replaced, with callers that wait to replace them again: both would use the same temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
   readonly #isOneOfMany: boolean;
-  /** Made when the directory is first used synchronously; null if writes are made one by one. */
-  #gathered: GatheredWrites | null | undefined;
+  readonly #direct: DirectTransfers;
   readonly readDirectory: Disk['readDirectory'];
   readonly writeFiles: Disk['writeFiles'];
 
@@ -91,6 +90,17 @@ export class RealDisk implements Disk, DescriptorOwner {
     const opener = new FileOpener(options.root, this.#gate, options.descriptors);
     this.#operations = new PooledOperations(options.state, this.#queue, opener);
     this.#preallocation = this.#isOneOfMany ? null : new Preallocation(this.#operations, options.logger);
+    this.#direct = new DirectTransfers({
+      root: this.root,
+      clock: this.#clock,
+      logger: this.#logger,
+      descriptors: this.#descriptors,
+      policy: this.#policy,
+      queue: this.#queue,
+      operations: this.#operations,
+      preallocation: this.#preallocation,
+      isOneOfMany: this.#isOneOfMany,
+    });
     if (writeFiles !== null) {
       this.writeFiles = (path, writes, done) =>
         this.#byName<void>(lane.change, 'writeFiles', path, nothing, done, (absolute) => writeFiles!(absolute, writes));
@@ -109,7 +119,7 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   /** True while appends and reads of recent bytes are synchronous. */
   get isDirect(): boolean {
-    return this.#policy.isDirect && this.#gathered?.isLate !== true;
+    return this.#direct.isAllowed;
   }
 
   isOnline(): boolean {
@@ -129,9 +139,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
     const real = this.#own(file);
     if (this.isDirect && real.fd >= 0 && !real.changing && this.#state.isOnline()) {
-      this.#gathered ??= this.#isOneOfMany ? this.#gatheredWrites() : null;
-      if (this.#gathered === null) this.#writeDirect(real, positionBytes, buffers, done);
-      else this.#gather(this.#gathered, real, positionBytes, buffers, done);
+      this.#direct.write(real, positionBytes, buffers, done);
       return;
     }
     const bytes = totalBytes(buffers);
@@ -139,7 +147,7 @@ export class RealDisk implements Disk, DescriptorOwner {
       this.#operations.open(real, 'write', true, finish, () => {
         // Only the opening had to wait; the write itself can be direct.
         if (this.isDirect && !this.#isOneOfMany) {
-          this.#writeDirect(real, positionBytes, buffers, finish);
+          this.#direct.writeAlone(real, positionBytes, buffers, finish);
           return;
         }
         const startedMs = this.#clock.monotonicMs();
@@ -160,13 +168,13 @@ export class RealDisk implements Disk, DescriptorOwner {
    * event.
    */
   flushWrites(): void {
-    this.#gathered?.flush();
+    this.#direct.flushWrites();
   }
 
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     const real = this.#own(file);
     if (this.isDirect && this.#state.isOnline() && real.mayReadNow(positionBytes, into.length, recent)) {
-      this.#readDirect(real, positionBytes, into, done);
+      this.#direct.read(real, positionBytes, into, done);
       return;
     }
     this.#operations.pool<number>(lane.read, real, 'read', real.path, 0, done, (finish) =>
@@ -359,78 +367,6 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   #absolute(path: string): string {
     return path === '' || path === '.' ? this.root : `${this.root}/${path}`;
-  }
-
-  #writeDirect(file: RealFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
-    const bytes = totalBytes(buffers);
-    const startedMs = this.#clock.monotonicMs();
-    markWritten(file);
-    let error: DiskError | null = null;
-    let written = 0;
-    try {
-      written = writeNow(file.fd, positionBytes, buffers);
-      if (written !== bytes) error = short(this.root, file, written, bytes);
-    } catch (thrown) {
-      error = toDiskError(thrown, 'write', file.path);
-    }
-    this.#descriptors.touch(file);
-    this.#timedDirect(startedMs, bytes);
-    this.#preallocation?.appended(file, positionBytes + written, bytes);
-    done(this.#operations.verdict('write', file.path, error), written);
-  }
-
-  #gatheredWrites(): GatheredWrites | null {
-    return GatheredWrites.open({
-      monotonicMs: () => this.#clock.monotonicMs(),
-      timed: (startedMs, bytes) => this.#timedDirect(startedMs, bytes),
-      occupy: (run) => {
-        // Writes that are under way are waited for even if the queue is full.
-        if (!this.#queue.submit(lane.change, run)) run(() => {});
-      },
-    });
-  }
-
-  #gather(
-    gathered: GatheredWrites,
-    file: RealFile,
-    positionBytes: number,
-    buffers: readonly Uint8Array[],
-    done: Done<number>,
-  ): void {
-    const bytes = totalBytes(buffers);
-    markWritten(file);
-    this.#descriptors.touch(file);
-    file.changing = true;
-    file.pending++;
-    file.inFlight++;
-    gathered.add(file.fd, positionBytes, buffers, (thrown, written) => {
-      file.inFlight--;
-      file.changing = false;
-      this.#operations.release(file);
-      const error = thrown === null ? null : toDiskError(thrown, 'write', file.path);
-      const verdict = error ?? (written === bytes ? null : short(this.root, file, written, bytes));
-      this.#operations.settle(file, 'write', verdict, written, done);
-    });
-  }
-
-  #readDirect(file: RealFile, positionBytes: number, into: Uint8Array, done: Done<number>): void {
-    const startedMs = this.#clock.monotonicMs();
-    let error: DiskError | null = null;
-    let length = 0;
-    try {
-      length = readNow(file.fd, positionBytes, into);
-    } catch (thrown) {
-      error = toDiskError(thrown, 'read', file.path);
-    }
-    this.#descriptors.touch(file);
-    this.#timedDirect(startedMs, length);
-    done(this.#operations.verdict('read', file.path, error), length);
-  }
-
-  #timedDirect(startedMs: number, bytes: number): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (!this.#policy.direct(nowMs - startedMs, bytes, nowMs)) return;
-    this.#logger.warn({ directory: this.root, durationMs: nowMs - startedMs }, 'log directory stalls; using the pool');
   }
 
   #byName<T>(

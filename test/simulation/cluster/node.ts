@@ -1,6 +1,6 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import { type Disk, DiskError } from '../../../engine/base/disk.ts';
-import type { RespondWithBody } from '../../../engine/controller/controller.ts';
+import type { RespondWithBody } from '../../../engine/controller/controller-requests.ts';
 import type { HostWatch } from '../../../engine/controller/host-watch.ts';
 import { LeaderWatch } from '../../../engine/controller-access/channel/leader-watch.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';

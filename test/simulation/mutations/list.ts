@@ -102,9 +102,9 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a node flushes while a snapshot is put in place',
-    file: 'engine/quorum/raft-driver.ts',
-    from: 'if (this.#flushing || this.#installing ||',
-    to: 'if (this.#flushing ||',
+    file: 'engine/quorum/raft-flusher.ts',
+    from: 'if (this.isFlushing || this.isInstalling ||',
+    to: 'if (this.isFlushing ||',
     seeds: 1_000,
   },
   {

@@ -1,0 +1,125 @@
+import type { PartitionRow } from '../base/brands.ts';
+import { partitionDirectoryName } from '../log/file-names.ts';
+import { type LogDone, LogError } from '../log/log-error.ts';
+import type { RemovedPartition } from '../metadata/delta.ts';
+import { errorCode } from '../protocol/errors.ts';
+import { logFailed } from './close-log.ts';
+import type { DamagedLogs } from './damaged-logs.ts';
+import type { LogDirectory } from './log-directory.ts';
+import type { LogRetirement } from './log-retirement.ts';
+import type { Partition } from './partition.ts';
+import { PartitionLogOpener } from './partition-log-opener.ts';
+import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
+
+/** What `ReplicaStorage` shares with the replicas of its shard. */
+interface StorageTables {
+  readonly partitions: Map<PartitionRow, Partition>;
+  readonly closedHere: ReadonlySet<PartitionRow>;
+  readonly retirement: LogRetirement;
+  readonly damaged: DamagedLogs;
+  isClosing(): boolean;
+  refillIfDamaged(row: PartitionRow): void;
+}
+
+/** Places the logs of a shard's replicas in log directories, and removes them from there. */
+export class ReplicaStorage {
+  private readonly replicas: ShardReplicas;
+  private readonly options: ShardReplicasOptions;
+  private readonly tables: StorageTables;
+  private readonly retirement: LogRetirement;
+  private readonly opener: PartitionLogOpener;
+
+  constructor(replicas: ShardReplicas, options: ShardReplicasOptions, tables: StorageTables) {
+    const { metadata, environment, host } = options;
+    const { retirement, damaged } = tables;
+    this.replicas = replicas;
+    this.options = options;
+    this.tables = tables;
+    this.retirement = retirement;
+    this.opener = new PartitionLogOpener({ runtime: metadata.runtime, environment, host, retirement, damaged });
+  }
+
+  /** Renames the log of a removed replica, and its future log if it has one, for deletion. */
+  retire(
+    removed: RemovedPartition,
+    partition: Partition | undefined,
+    directory: LogDirectory | undefined,
+    futureDirectory: LogDirectory | undefined,
+  ): void {
+    const name = partitionDirectoryName(removed.topic, removed.partition);
+    this.replicas.names.run(name, (release) => {
+      const disk = partition?.disk ?? directory?.disk;
+      const retired: LogDone<string | null> = (error, renamed) => {
+        if (directory !== undefined) Atomics.sub(directory.logs, 0, 1);
+        this.retirement.retired(name, disk, error, renamed);
+        // After a crash, the old log's checkpoint entries would be applied to a replica that was assigned back.
+        if (removed.topicDeleted) release();
+        else this.options.host.writeCheckpoints('all', release);
+      };
+      const retire = (): void => {
+        if (partition?.hasLog === true) partition.log.retire(this.retirement.randomHex(), retired);
+        else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
+        else release();
+      };
+      if (partition !== undefined && this.replicas.moves.directoryOf(partition) >= 0)
+        this.replicas.moves.cancel(partition, retire);
+      else if (futureDirectory === undefined) retire();
+      else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
+    });
+  }
+
+  /** Opens the log of a new `Partition`, in the directory that has it or in a chosen one. */
+  open(partition: Partition, release: () => void): void {
+    const { row } = partition.identity;
+    // The topic was deleted before the log could be opened.
+    if (this.replicas.peek(row) !== partition) {
+      partition.opened(undefined, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      release();
+      return;
+    }
+    const index = this.replicas.choice.directoryOf(row, partition.name);
+    const directory = this.options.directories[index];
+    if (directory === undefined) {
+      partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
+      release();
+      return;
+    }
+    const { runtime } = this.options.metadata;
+    const isNew = runtime.logDirectory(row) < 0;
+    if (isNew) {
+      runtime.setLogDirectory(row, index);
+      Atomics.add(directory.logs, 0, 1);
+    }
+    const isClosedHere = this.tables.closedHere.has(row);
+    // Files in the place of a new log were left by a shard that died while it removed them.
+    const isClosedWell = !isNew && (directory.isClean || isClosedHere);
+    this.opener.open(directory, partition, isNew, isClosedWell, (error, log) => {
+      if (error !== null) {
+        this.notOpened(directory, partition, isNew, error);
+        release();
+        return;
+      }
+      this.opener.publish(partition, log, this.replicas.peek(row) === partition, () => {
+        partition.opened(log, 0, directory.disk);
+        if (this.tables.isClosing()) release();
+        else this.replicas.moves.resume(partition, isClosedHere, release);
+      });
+    });
+  }
+
+  private notOpened(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
+    const { row } = partition.identity;
+    logFailed(partition, directory.disk, error, 'a log could not be opened');
+    if (this.replicas.peek(row) === partition) {
+      // The log is not known to be broken, or has no files: the next request tries again.
+      if (isNew || !(error instanceof LogError)) this.tables.partitions.delete(row);
+      if (isNew) {
+        this.options.metadata.runtime.setLogDirectory(row, -1);
+        Atomics.sub(directory.logs, 0, 1);
+      }
+      this.opener.failed(directory, partition, error);
+    }
+    partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
+    this.tables.refillIfDamaged(row);
+  }
+}

@@ -1,0 +1,63 @@
+import type { ProducerReply, TransactionMarkers } from '../protocol/transaction-calls.ts';
+import { noEpoch, noProducerId, type Transaction } from './transaction.ts';
+import { decideAddPartitions, decideEnd, decideInit, type TransactionDecision } from './transitions.ts';
+import type { TransactionEntry, WaitableCall } from './types.ts';
+
+/** What a request means for a transaction that has no change under way. */
+export function decisionOn(
+  transaction: Transaction,
+  call: WaitableCall,
+  clusterVersion: number,
+  wallMs: number,
+): TransactionDecision {
+  switch (call.api) {
+    case 'initProducerId': {
+      if (transaction.producerId === noProducerId) return { kind: 'needs-producer-id' };
+      const expected = call.producerId === noProducerId ? null : call;
+      return decideInit(transaction, call.timeoutMs, expected, call.freshProducerId, wallMs);
+    }
+    case 'addPartitions':
+      return decideAddPartitions(transaction, call, partitionsOf(call.topics), call.clientVersion, wallMs);
+    case 'endTransaction':
+      return decideEnd(transaction, call, clusterVersion, call.freshProducerId, wallMs);
+  }
+}
+
+export function producerReply(code: number, transaction: Transaction | null, needsProducerId: boolean): ProducerReply {
+  return {
+    errorCode: code,
+    producerId: code === 0 && transaction !== null ? clientsId(transaction) : noProducerId,
+    epoch: code === 0 && transaction !== null ? clientsEpoch(transaction) : noEpoch,
+    needsProducerId,
+  };
+}
+
+/** The markers that end a transaction in its partitions. */
+export function markersOf({ id, transaction }: TransactionEntry): TransactionMarkers {
+  const { producerId, epoch, partitions, state, clientVersion } = transaction;
+  return {
+    transactionalId: id,
+    producerId,
+    epoch,
+    isCommit: state === 'PrepareCommit',
+    topics: Array.from(partitions, ([topic, indexes]) => ({ topic, partitions: [...indexes] })),
+    transactionVersion: clientVersion,
+  };
+}
+
+/** A client whose epochs are used up gets the next producer id already with the answer to its last end. */
+function clientsId({ producerId, nextProducerId }: Transaction): bigint {
+  return nextProducerId === noProducerId ? producerId : nextProducerId;
+}
+
+function clientsEpoch({ epoch, nextProducerId }: Transaction): number {
+  return nextProducerId === noProducerId ? epoch : 0;
+}
+
+function partitionsOf(topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]) {
+  const partitions = new Map<string, Set<number>>();
+  for (const { topic, partitions: indexes } of topics) {
+    partitions.set(topic, (partitions.get(topic) ?? new Set<number>()).union(new Set(indexes)));
+  }
+  return partitions;
+}

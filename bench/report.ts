@@ -68,13 +68,15 @@ export function lineOf(run: RunResult, options: Options, suite: string): object 
       common.map((name) => [name, ratio(summary.ours![name], summary[other]![name])]),
     );
   }
+  // Local paths say nothing about the measurement, and results are committed.
+  const { results: _results, logRoot: _logRoot, ...flags } = options;
   return {
     at: new Date().toISOString(),
     suite,
     workload: run.workload,
     ...describeCommit(),
     machine: describeMachine(),
-    flags: options,
+    flags,
     ...run.details,
     summary,
     ratios,

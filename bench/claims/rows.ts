@@ -18,8 +18,8 @@ export interface Claim {
 const row = (figure: string, label: string): ClaimRow => ({ figure, label });
 
 const producers = 'Three nodes: 100-byte records in batches of 8 KB, 6 partitions';
-const latencies = 'One node: end to end at a fixed rate, from when a record was due (less is better)';
-const manyConnections = 'One node: 5,000 one-record requests a second over few or many connections (less is better)';
+const latencies = 'One node: end-to-end latency at a fixed rate, from when a record was due (less is better)';
+const manyConnections = 'One node: 5,000 one-record requests/s over few or many connections (less is better)';
 const codecs = 'One node: 64 KB batches by codec';
 const safety = 'One node: fsync for each message, and transactions';
 const changes = 'Brokers that come, go and die (less is better)';
@@ -36,9 +36,9 @@ const latency = (rate: number): Claim => ({
   name: `latency-${rate}`,
   group: latencies,
   rows: [
-    row('p50 us', `end to end at ${rate.toLocaleString('en')} records a second, median`),
-    row('p99 us', 'the same, 99th percentile'),
-    row('p99.9 us', 'the same, 99.9th percentile'),
+    row('p50 us', `end-to-end latency at ${rate.toLocaleString('en')} records/s, median`),
+    row('p99 us', 'the same, p99'),
+    row('p99.9 us', 'the same, p99.9'),
   ],
   // LinkedIn did not publish the rate.
   ...(rate === 2000 ? { published: 'LinkedIn, 2014: 2 ms; 99 %: 3 ms; 99.9 %: 14 ms' } : {}),
@@ -47,7 +47,7 @@ const latency = (rate: number): Claim => ({
 const connections = (count: number): Claim => ({
   name: `connections-${count}`,
   group: manyConnections,
-  rows: [row('p99 us', `5,000 requests a second over ${count.toLocaleString('en')} connections, 99th percentile`)],
+  rows: [row('p99 us', `5,000 requests/s over ${count.toLocaleString('en')} connections, p99`)],
 });
 
 const codec = (name: string): Claim => ({
@@ -72,7 +72,7 @@ export const claims: readonly Claim[] = [
   {
     name: 'flush',
     group: safety,
-    rows: [row('requests/s', 'flush.messages=1, one record a request')],
+    rows: [row('requests/s', 'flush.messages=1, one record per request')],
   },
   {
     name: 'transactions',
@@ -93,12 +93,12 @@ export const claims: readonly Claim[] = [
   {
     name: 'controller-killed',
     group: changes,
-    rows: [row('controller killed, topic made ms', 'active controller killed, until a topic is made')],
+    rows: [row('controller killed, topic made ms', 'active controller killed, until a topic is created')],
   },
   {
     name: 'leader-killed',
     group: changes,
-    rows: [row('leader killed, produced ms', 'leader killed, until its partition is produced to')],
+    rows: [row('leader killed, produced ms', 'leader killed, until a write succeeds')],
   },
   {
     name: 'growth',

@@ -4,7 +4,7 @@ import { ratio, type Spread, show, unitOf } from '../figures.ts';
 import { type Claim, type ClaimRow, claims, workloadOf } from './rows.ts';
 
 const head = [
-  '| claim | Millrace | Apache Kafka | to Apache Kafka | the same on a disk | published | first contact |',
+  '| claim | Millrace | Apache Kafka | vs. Apache Kafka | on disk | published | cold ratio |',
   '| --- | ---: | ---: | ---: | ---: | --- | ---: |',
 ];
 
@@ -16,11 +16,7 @@ export function renderClaims(runs: ReadonlyMap<string, Run>): string | null {
   const doubts = measured.flatMap((claim) =>
     [false, true].flatMap((isOnDisk) => doubtsOf(runs.get(workloadOf(claim, isOnDisk)))),
   );
-  return [
-    ...head,
-    ...lines,
-    ...(doubts.length === 0 ? [] : ['', '† To be measured again on a quiet machine:', '', ...doubts]),
-  ].join('\n');
+  return [...head, ...lines, ...(doubts.length === 0 ? [] : ['', '† Noisy measurements:', '', ...doubts])].join('\n');
 }
 
 function lineOf(claim: Claim, { figure, label }: ClaimRow, isFirst: boolean, runs: ReadonlyMap<string, Run>): string {

@@ -1,4 +1,4 @@
-# A cluster of three nodes, each broker and controller. Further replicas are brokers only. See docs/getting-started/installation.md.
+# A cluster of three nodes, each broker and controller. Further replicas are brokers only. See docs/getting-started/containers.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -2,8 +2,8 @@
 const changed = /\d\.\d*0(?!\d)|\d[eE]|\d{16}/;
 
 /**
- * The text in which releases before 0.5 stored an Avro schema or a normalized JSON Schema: with numbers as JavaScript
- * writes them, so 1.0 became 1. Such schemas must still be found.
+ * Early builds of 0.4.0 (before commit 51161ec8) stored Avro schemas and normalized JSON Schemas with numbers in
+ * JavaScript's format, so 1.0 became 1. Returns that text, because lookups must still find those schemas.
  */
 export function roundedText(schema: string): string {
   return changed.test(schema) ? JSON.stringify(JSON.parse(schema)) : schema;

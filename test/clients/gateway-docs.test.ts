@@ -1,4 +1,4 @@
-/** The commands in docs/features/gateway.md work on a new broker as they stand there. */
+/** Runs the manual's examples for the schema registry and the REST proxy against a new broker. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,9 @@ const root = join(import.meta.dirname, '../..');
 
 test('the examples with curl get answers', async (t) => {
   if (findProgram('curl') === null) return void skipForWant(t, 'curl');
-  const page = readFileSync(join(root, 'docs/features/gateway.md'), 'utf8');
+  const page = ['docs/features/schema-registry.md', 'docs/features/rest-proxy.md']
+    .map((path) => readFileSync(join(root, path), 'utf8'))
+    .join('');
   const blocks = [...page.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block!);
   const commands = blocks.flatMap((block) => block.replaceAll('\\\n', ' ').trim().split('\n'));
   assert.ok(commands.length >= 4);

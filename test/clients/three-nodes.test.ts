@@ -1,4 +1,4 @@
-/** The commands of docs/operations/cluster-setup.md, run as they stand there, with hosts that are directories on this machine. */
+/** Runs the manual's commands for setting up a cluster and changing its nodes, with local directories as hosts. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,9 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const page = readFileSync(join(root, 'docs/operations/cluster-setup.md'), 'utf8');
+const page = ['docs/operations/cluster-setup.md', 'docs/operations/nodes.md']
+  .map((path) => readFileSync(join(root, path), 'utf8'))
+  .join('');
 /** No other test's nodes have these ids, or a stop by id would stop them too. */
 const firstNodeId = 73_101;
 

@@ -15,7 +15,7 @@ const verdicts = {
   c: 'compatible',
   i: 'incompatible',
   r: 'invalid',
-  // Listed values become a schema that accepts them all. docs/features/gateway.md names this difference.
+  // Listed values become a schema that accepts them all. docs/features/schema-registry.md names this difference.
   l: 'compatible',
 } as const;
 

@@ -1,112 +1,76 @@
-/** The few lines of figures on the first page, in each of its languages. */
-import { ratio } from '../../bench/figures.ts';
+/** The table of results in the README, in each of its languages. */
+import { show, unitOf } from '../../bench/figures.ts';
+import { comparisonsOf } from './overview.ts';
+import { advantageOf, type Comparison, comparisonOf, type Language, metric, verdictOf } from './overview-rows.ts';
 import { manyPartitions, noResults } from './render.ts';
-import { isCold, newestRuns, type Run } from './runs.ts';
+import { newestRuns, type Run } from './runs.ts';
 import { newestShardRuns } from './shards.ts';
 
-export type Language = 'english' | 'chinese';
-type Texts = Readonly<Record<Language, string>>;
+/** The rows of the main comparison that are always shown, as `workload: figure`. */
+const headlines: ReadonlySet<string> = new Set([
+  'produce-64k: MB/s',
+  'produce-1: requests/s',
+  'cluster-produce-64k: MB/s',
+  'fetch sink=stores: MB/s',
+  'java-produce: records/s',
+  'produce-64k: broker CPU s/GB',
+  'latency: p99 us',
+  'memory: after load MB',
+  'start: warm ms',
+]);
 
-/** Ratios to Apache Kafka, shown where there is one. What holds for every load comes first, and then throughput. */
-const headlines: readonly (readonly [workload: string, figure: string, texts: Texts])[] = [
-  [
-    'produce-64k',
-    'broker CPU s/GB',
-    {
-      english: 'the processor time for each GB that is produced in batches of 64 KB',
-      chinese: '以 64 KB 批次写入每 GB 数据所用的 CPU 时间',
-    },
-  ],
-  ['memory', 'after load MB', { english: 'the memory after load', chinese: '负载过后的内存占用' }],
-  ['start', 'warm ms', { english: 'the time of a start', chinese: '启动时间' }],
-  [
-    'latency',
-    'p99 us',
-    {
-      english: 'the time from producer to consumer, 99th percentile',
-      chinese: '从生产者到消费者的延迟（第 99 百分位）',
-    },
-  ],
-  ['produce-64k', 'MB/s', { english: 'the throughput with batches of 64 KB', chinese: '批次大小为 64 KB 时的吞吐量' }],
-  ['produce-1m', 'MB/s', { english: 'the throughput with batches of 1 MB', chinese: '批次大小为 1 MB 时的吞吐量' }],
-  [
-    'produce-1',
-    'requests/s',
-    { english: 'the requests a second with one record each', chinese: '每个请求只含一条消息时的每秒请求数' },
-  ],
-  [
-    'cluster-produce-64k',
-    'MB/s',
-    { english: 'the throughput of three nodes with three replicas', chinese: '三节点、三副本时的吞吐量' },
-  ],
+const shardCount = 4;
+const shardedRows = [
+  metric(`fixed-load produce shards=${shardCount}`, 'broker CPU s/GB', 'CPU time at 50 MB/s', 'CPU 时间，50 MB/s'),
+  metric(
+    `fixed-load latency shards=${shardCount}`,
+    'p99 ms',
+    'End-to-end p99, 1,000 records/s',
+    '端到端 p99，每秒 1,000 条',
+  ),
 ];
 
-/** Where Apache Kafka's own clients take most of the machine: `1.0 to 1.2 ×`, from all that was measured. */
-const javaClients = [
-  ['java-produce', 'records/s'],
-  ['java-fetch', 'records/s'],
-] as const;
-
-const fourShards: Texts = {
-  english: 'the CPU time for each GB that is produced at 50 MB/s, with four shards kept in use',
-  chinese: '固定使用四个分片、以 50 MB/s 写入时每 GB 数据所用的 CPU 时间',
+const heads: Readonly<Record<Language, string>> = {
+  english: '| workload | shards | Millrace | Apache Kafka | Millrace is |',
+  chinese: '| 负载 | 分片数 | Millrace | Apache Kafka | Millrace 的表现 |',
 };
 
-interface Sentences {
-  ratio(times: string, text: string): string;
-  readonly to: string;
-  readonly javaClients: string;
-  partitions(madeS: string, startedS: string, gb: string): string;
-}
-
-const sentences: Readonly<Record<Language, Sentences>> = {
-  english: {
-    ratio: (times, text) => `${times} × ${text}`,
-    to: ' to ',
-    javaClients: "the throughput where Apache Kafka's own Java clients are the limit",
-    partitions: (madeS, startedS, gb) =>
-      `2,000,000 partitions on one node: made in ${madeS} s, served ${startedS} s after a start, in ${gb} GB`,
-  },
-  chinese: {
-    ratio: (times, text) => `${text}：${times} 倍`,
-    to: ' 至 ',
-    javaClients: '瓶颈在 Apache Kafka 自带的 Java 客户端时的吞吐量',
-    partitions: (madeS, startedS, gb) =>
-      `单节点 2,000,000 个分区：创建用时 ${madeS} s，重启后 ${startedS} s 恢复服务，占用内存 ${gb} GB`,
-  },
-};
-
-/** Ratios to Apache Kafka, rounded, and what one node holds. */
+/** Shows only comparisons with a warm Apache Kafka, and always the worst of the main comparison. */
 export function renderHeadlines(runs: readonly Run[], language: Language = 'english'): string {
-  const newest = newestRuns(runs);
-  const words = sentences[language];
-  const lines = headlines.flatMap(([workload, figure, texts]) => {
-    const times = ratioTo(newest.get(workload), figure);
-    return times === null ? [] : [words.ratio(rounded(times), texts[language])];
-  });
-  const withJava = javaClients
-    .map(([workload, figure]) => ratioTo(newest.get(workload), figure))
-    .filter((times) => times !== null)
-    .map((times) => times.toFixed(1))
-    .sort();
-  if (withJava.length > 0) lines.push(words.ratio([...new Set(withJava)].join(words.to), words.javaClients));
-  const sharded = ratioTo(newestShardRuns(runs)?.get('fixed-load produce shards=4'), 'broker CPU s/GB');
-  if (sharded !== null) lines.push(words.ratio(rounded(sharded), fourShards[language]));
-  const many = newest.get(manyPartitions)?.summary.ours;
-  if (many !== undefined) {
-    const [made, started] = ['create s', 'start s'].map((figure) => many[figure]!.median.toFixed(0));
-    lines.push(words.partitions(made!, started!, (many['idle MB']!.median / 1000).toFixed(1)));
-  }
-  return lines.length === 0 ? noResults : lines.map((line) => `- ${line}`).join('\n');
+  const fair = comparisonsOf(runs).filter(({ isFair }) => isFair);
+  const worst = Math.min(...fair.map(advantageOf));
+  const main = fair.filter(
+    (one) => headlines.has(`${one.row.workload}: ${one.row.figure}`) || advantageOf(one) === worst,
+  );
+  const shardRuns = newestShardRuns(runs) ?? new Map<string, Run>();
+  const sharded = shardedRows.flatMap((row) => comparisonOf(row, shardRuns) ?? []).filter(({ isFair }) => isFair);
+  const lines = [
+    ...main.map((one) => lineOf(one, defaultShards(one.run), language)),
+    ...sharded.map((one) => lineOf(one, String(shardCount), language)),
+  ];
+  if (lines.length === 0) return noResults;
+  return [heads[language], '| --- | ---: | ---: | ---: | --- |', ...lines, ...capacity(runs, language)].join('\n');
 }
 
-/** Null for what was measured beside a cold Apache Kafka. */
-function ratioTo(run: Run | undefined, figure: string): number | null {
-  if (run === undefined || isCold(run)) return null;
-  const [ours, peer] = [run.summary.ours?.[figure], run.summary.peer?.[figure]];
-  return ours === undefined || peer === undefined ? null : ratio(ours, peer).median;
+/** By default a node adds shards with its load, up to one fewer than it has cores. */
+function defaultShards({ machine }: Run): string {
+  return machine.cores <= 2 ? '1' : `≤ ${machine.cores - 1}`;
 }
 
-function rounded(value: number): string {
-  return value >= 10 ? value.toFixed(0) : value.toPrecision(value >= 1 ? 2 : 1);
+function lineOf(comparison: Comparison, shards: string, language: Language): string {
+  const { row, ours, peer } = comparison;
+  const label = `${language === 'english' ? row.label : row.chinese} (${unitOf(row.figure)})`;
+  return `| ${[label, shards, show(ours), show(peer), verdictOf(comparison, language)].join(' | ')} |`;
+}
+
+function capacity(runs: readonly Run[], language: Language): string[] {
+  const many = newestRuns(runs).get(manyPartitions)?.summary.ours;
+  if (many === undefined) return [];
+  const [createS, startS] = ['create s', 'start s'].map((figure) => many[figure]!.median.toFixed(0));
+  const gb = (many['idle MB']!.median / 1000).toFixed(1);
+  const sentences = {
+    english: `One node creates 2,000,000 partitions in ${createS} s, holds them in ${gb} GB of memory, and restarts in ${startS} s.`,
+    chinese: `单个节点创建 2,000,000 个分区用时 ${createS} s，占用内存 ${gb} GB，重启用时 ${startS} s。`,
+  };
+  return ['', sentences[language]];
 }

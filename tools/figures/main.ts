@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { renderHeadlines } from './headlines.ts';
-import { renderOverview, renderProvenance, renderWeakSpots } from './overview.ts';
+import { renderOverview, renderWeakSpots } from './overview.ts';
 import { overviewChart } from './overview-charts.ts';
 import { renderFigures } from './render.ts';
 import { type Run, readRuns } from './runs.ts';
@@ -23,7 +23,6 @@ const parts: readonly Part[] = [
   { page: 'docs/reference/performance.md', marker: 'shards', render: renderShards },
   { page: 'docs/reference/performance.md', marker: 'projection', render: renderProjection },
   { page: 'docs/reference/performance.md', marker: 'soaks', render: () => renderSoaks('linked') },
-  { page: 'docs/reference/performance.md', marker: 'provenance', render: renderProvenance },
   { page: 'docs/reference/benchmarks.md', marker: 'figures', render: renderFigures },
   { page: 'docs/reference/benchmarks.md', marker: 'soaks', render: () => renderSoaks('shown') },
   { page: 'README.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'english') },

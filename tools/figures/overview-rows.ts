@@ -1,95 +1,90 @@
-/** The figures of docs/reference/performance.md, each with its aim. */
+/** The main comparison with Apache Kafka, shown on the performance page and, in part, in the README. */
 import { lowerIsBetter } from '../../bench/figures.ts';
-import { firstContact, isCold, type Run } from './runs.ts';
+import { isCold, type Run } from './runs.ts';
 
-export interface OverviewRow {
-  readonly label: string;
+export interface Metric {
   readonly workload: string;
   readonly figure: string;
-  /** The ratio that is aimed at. */
-  readonly aim?: number;
-  /** By default Apache Kafka. `one node`: what three replicas store, against Millrace's `produce-64k`. */
-  readonly against?: 'sink' | 'one node';
-  /** An older workload of the same load, whose result is shown until this one has its own. */
-  readonly standIn?: string;
-  /** Its name in a chart, if it has a bar there. */
-  readonly bar?: string;
+  readonly label: string;
+  /** The label in README.zh-CN.md. Every row needs one, because the README shows whichever is worst. */
+  readonly chinese: string;
 }
 
-const row = (label: string, workload: string, figure: string, more: Partial<OverviewRow> = {}): OverviewRow => ({
-  label,
-  workload,
-  figure,
-  ...more,
+export interface OverviewRow extends Metric {
+  /** An older workload with the same load, shown until this one has a result. */
+  readonly fallback?: string;
+}
+
+export function metric(workload: string, figure: string, label: string, chinese: string): Metric {
+  return { workload, figure, label, chinese };
+}
+
+const codec = (name: string): OverviewRow => ({
+  ...metric(`produce batch=64k codec=${name}`, 'records/s', `Produce, ${name}`, `生产，${name}`),
+  fallback: `claim codec-${name}`,
 });
-const codec = (name: string): OverviewRow =>
-  row(`${name} batches`, `produce batch=64k codec=${name}`, 'records/s', {
-    aim: 2,
-    standIn: `claim codec-${name}`,
-    bar: `${name} batches`,
-  });
 export const highestRate = 'openmessaging max-rate-1-topic-16-partitions-1kb kafka-throughput';
 export const fixedRate = 'openmessaging 1-topic-16-partitions-1kb kafka-latency';
 
 export const overviewRows: readonly OverviewRow[] = [
-  row('processor time, 64 KB batches', 'produce-64k', 'broker CPU s/GB', { bar: 'processor time for a GB' }),
-  row('memory after load', 'memory', 'after load MB', { bar: 'memory after load' }),
-  row('start', 'start', 'warm ms', { bar: 'start' }),
-  row('end to end at 2,000 records/s, p99', 'latency', 'p99 us', { aim: 0.5, bar: 'end to end, p99' }),
-  row('end to end at 2,000 records/s, p99.9', 'latency', 'p99.9 us', { aim: 0.5, bar: 'end to end, p99.9' }),
-  row('processor time, 10,000 group members', 'groups-10000-consumer', 'broker CPU ms', {
-    aim: 0.15,
-    bar: 'processor time for groups',
-  }),
-  row('64 KB batches', 'produce-64k', 'MB/s', { aim: 3.5, bar: '64 KB batches' }),
-  row('64 KB batches, against the sink that stores', 'produce-64k sink=stores', 'MB/s', { aim: 0.75, against: 'sink' }),
-  row('1 MB batches', 'produce-1m', 'MB/s', { aim: 1.5, bar: '1 MB batches' }),
-  row('1 MB batches, p99', 'produce-1m', 'p99 us', { aim: 0.7, bar: '1 MB batches, p99' }),
-  row('1 MB batches on a disk', 'produce-1m disk', 'MB/s', { aim: 1.5, bar: '1 MB batches on a disk' }),
-  row('1 MB batches on a disk, p99', 'produce-1m disk', 'p99 us', { aim: 0.7, bar: '1 MB batches on a disk, p99' }),
+  metric('produce-64k', 'MB/s', 'Produce, 64 KB batches', '生产，64 KB 批次'),
+  metric('produce-1m', 'MB/s', 'Produce, 1 MB batches', '生产，1 MB 批次'),
+  metric('produce-1m disk', 'MB/s', 'Produce, 1 MB batches, on disk', '生产，1 MB 批次，磁盘'),
   codec('lz4'),
   codec('zstd'),
-  row('one record a request', 'produce-1', 'requests/s', { bar: 'one record a request' }),
-  row('one record a request, against the sink', 'produce-1', 'requests/s', { aim: 0.55, against: 'sink' }),
-  row('fetch', 'fetch sink=stores', 'MB/s', { bar: 'fetch' }),
-  row('fetch, against the sink that stores', 'fetch sink=stores', 'MB/s', { aim: 0.92, against: 'sink' }),
-  row('three nodes, acks=all, 64 KB', 'cluster-produce-64k', 'MB/s', { aim: 3, bar: 'three nodes, acks=all' }),
-  row('their three copies, against one node', 'cluster-produce-64k', 'MB/s', { aim: 0.5, against: 'one node' }),
-  row("Apache Kafka's Java producer", 'java-produce', 'records/s', { bar: 'Java producer' }),
-  row("Apache Kafka's Java consumer", 'java-fetch', 'records/s', { bar: 'Java consumer' }),
-  row('OpenMessaging, highest rate', highestRate, 'records/s', { bar: 'OpenMessaging' }),
-  row('OpenMessaging, highest rate on a disk', `${highestRate} disk`, 'records/s'),
-  row('OpenMessaging, end to end, p99', fixedRate, 'p99 ms', { bar: 'OpenMessaging, p99' }),
-  row('OpenMessaging, end to end on a disk, p99', `${fixedRate} disk`, 'p99 ms'),
+  metric('produce-1', 'requests/s', 'Produce, single records', '生产，单条消息'),
+  metric('cluster-produce-64k', 'MB/s', 'Produce, three replicas', '生产，三副本'),
+  metric('fetch sink=stores', 'MB/s', 'Fetch', '拉取'),
+  metric('java-produce', 'records/s', 'Java producer', 'Java 生产者'),
+  metric('java-fetch', 'records/s', 'Java consumer', 'Java 消费者'),
+  metric(highestRate, 'records/s', 'OpenMessaging', 'OpenMessaging'),
+  metric(`${highestRate} disk`, 'records/s', 'OpenMessaging, on disk', 'OpenMessaging，磁盘'),
+  metric('produce-64k', 'broker CPU s/GB', 'CPU time, 64 KB batches', 'CPU 时间，64 KB 批次'),
+  metric('groups-10000-consumer', 'broker CPU ms', 'CPU time, 10,000 consumers', 'CPU 时间，10,000 个消费者'),
+  metric('latency', 'p99 us', 'End-to-end p99, 2,000 records/s', '端到端 p99，每秒 2,000 条'),
+  metric('latency', 'p99.9 us', 'End-to-end p99.9, 2,000 records/s', '端到端 p99.9，每秒 2,000 条'),
+  metric('produce-1m', 'p99 us', 'Produce p99, 1 MB batches', '生产 p99，1 MB 批次'),
+  metric('produce-1m disk', 'p99 us', 'Produce p99, 1 MB, on disk', '生产 p99，1 MB，磁盘'),
+  metric(fixedRate, 'p99 ms', 'OpenMessaging p99', 'OpenMessaging p99'),
+  metric(`${fixedRate} disk`, 'p99 ms', 'OpenMessaging p99, on disk', 'OpenMessaging p99，磁盘'),
+  metric('memory', 'after load MB', 'Memory after load', '负载后的内存占用'),
+  metric('start', 'warm ms', 'Startup time', '启动时间'),
 ];
 
 export interface Comparison {
   readonly row: OverviewRow;
   readonly run: Run;
   readonly ours: number;
-  readonly other: number;
-  /** Null beside a cold Apache Kafka. */
-  readonly fair: number | null;
-  /** At first contact, or of a whole run beside a cold Apache Kafka. */
-  readonly cold: number | null;
+  readonly peer: number;
+  /** False if Apache Kafka had not warmed up. */
+  readonly isFair: boolean;
 }
 
-const replicas = 3;
-
-/** Null if it was not measured. `newest`: the run that stands for each workload. */
+/** Returns null unless both brokers were measured. `newest` maps each workload to its current run. */
 export function comparisonOf(row: OverviewRow, newest: ReadonlyMap<string, Run>): Comparison | null {
-  const { figure, against } = row;
-  const run = newest.get(row.workload) ?? newest.get(row.standIn ?? '');
-  const side = against === 'one node' ? newest.get('produce-64k')?.summary.ours : run?.summary[against ?? 'peer'];
-  const [own, other] = [run?.summary.ours?.[figure]?.median, side?.[figure]?.median];
-  if (run === undefined || own === undefined || other === undefined) return null;
-  const ours = against === 'one node' ? replicas * own : own;
-  if (against !== undefined) return { row, run, ours, other, fair: ours / other, cold: null };
-  if (isCold(run)) return { row, run, ours, other, fair: null, cold: ours / other };
-  return { row, run, ours, other, fair: ours / other, cold: firstContact(run, figure) };
+  const run = newest.get(row.workload) ?? newest.get(row.fallback ?? '');
+  const [ours, peer] = [run?.summary.ours?.[row.figure]?.median, run?.summary.peer?.[row.figure]?.median];
+  if (run === undefined || ours === undefined || peer === undefined) return null;
+  return { row, run, ours, peer, isFair: !isCold(run) };
 }
 
-/** How many times better a ratio is than another one. */
-export function leadOver({ figure }: OverviewRow, ratio: number, other = 1): number {
-  return lowerIsBetter(figure) ? other / ratio : ratio / other;
+/** How many times better Millrace is; below 1 if Apache Kafka is better. */
+export function advantageOf({ row, ours, peer }: Comparison): number {
+  return lowerIsBetter(row.figure) ? peer / ours : ours / peer;
+}
+
+export type Language = 'english' | 'chinese';
+
+const verdicts = {
+  english: { same: 'about equal', better: 'N× better', worse: 'N× worse' },
+  chinese: { same: '基本持平', better: '领先（N×）', worse: '落后（N×）' },
+} as const;
+
+/** Says who is ahead in words, so that readers need not know whether more or less is better. */
+export function verdictOf(comparison: Comparison, language: Language = 'english'): string {
+  const advantage = advantageOf(comparison);
+  const factor = Math.max(advantage, 1 / advantage).toFixed(1);
+  const words = verdicts[language];
+  if (factor === '1.0') return words.same;
+  return (advantage > 1 ? words.better : words.worse).replace('N', factor);
 }

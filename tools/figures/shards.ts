@@ -1,4 +1,4 @@
-/** The broker's cost at fixed loads by number of shards, from the newest complete run of `npm run bench -- shards`. */
+/** The broker cost at fixed loads by number of shards, from the newest complete run of `npm run bench -- shards`. */
 import { show } from '../../bench/figures.ts';
 import { noResults } from './render.ts';
 import { machineOf, type Run, type Target } from './runs.ts';
@@ -7,18 +7,18 @@ const columns = [
   ['shards=1', '1 shard'],
   ['cores=16', 'defaults, 16 cores'],
   ['cores=64', 'defaults, 64 cores'],
-  ['shards=4', '4 shards in use'],
-  ['shards=16', '16 shards in use'],
+  ['shards=4', '4 active shards'],
+  ['shards=16', '16 active shards'],
 ] as const;
 
 const rows = [
-  ['produce', 'broker CPU s/GB', 'produce, 16 batches of 16 KB a request, 50 MB/s, CPU s/GB'],
+  ['produce', 'broker CPU s/GB', 'produce, 16 batches of 16 KB per request, 50 MB/s, CPU s/GB'],
   ['kcat', 'broker CPU s/GB', 'kcat reads 48 partitions, CPU s/GB'],
-  ['one-record', 'broker CPU us', 'one record a request, 2,000 a second, CPU µs each'],
-  ['latency', 'p50 ms', 'end to end at 1,000 records/s, median, ms'],
+  ['one-record', 'broker CPU us', '2,000 single-record requests/s, CPU µs each'],
+  ['latency', 'p50 ms', 'end-to-end latency at 1,000 records/s, median, ms'],
   ['latency', 'p99 ms', 'the same, p99, ms'],
-  ['rest', 'RSS MB', 'memory at rest, MB'],
-  ['rest', 'broker CPU %', 'CPU at rest, % of a core'],
+  ['rest', 'RSS MB', 'idle memory, MB'],
+  ['rest', 'broker CPU %', 'idle CPU, % of a core'],
 ] as const;
 
 /** The runs of the newest suite that has every cell, by workload. */
@@ -42,11 +42,11 @@ export function renderShards(runs: readonly Run[]): string {
   });
   const [run] = suite.values();
   const unsteady = [...suite.values()].filter(({ doubts = [] }) => doubts.length > 0).length;
-  const doubt = unsteady === 0 ? '' : ` ${unsteady} of ${suite.size} runs were unsteady; results/ has their rounds.`;
+  const doubt = unsteady === 0 ? '' : ` ${unsteady} of ${suite.size} runs were unsteady.`;
   return [
-    tableOf(["broker's cost (ratio to Apache Kafka)", ...columns.map(([, title]) => title), 'Apache Kafka'], lines),
+    tableOf(['broker cost (ratio to Apache Kafka)', ...columns.map(([, title]) => title), 'Apache Kafka'], lines),
     '',
-    `${machineOf(run!)}; ${run!.at.slice(0, 10)}; commit ${run!.commit.slice(0, 8)}.${doubt}`,
+    `${machineOf(run!)}.${doubt}`,
   ].join('\n');
 }
 
@@ -67,7 +67,10 @@ export function renderProjection(runs: readonly Run[]): string {
     ];
     return [[String(shards), ...figures.map((value) => show(value)), `${(100 * serial).toFixed(1)} %`]];
   });
-  return tableOf(['shards', 'produce, MB/s', 'kcat, MB/s', 'requests/s', "coordinator's part of produce"], lines);
+  return tableOf(
+    ['shards', 'produce, MB/s', 'kcat, MB/s', 'requests/s', "coordinator thread's share of produce CPU"],
+    lines,
+  );
 }
 
 function tableOf(head: readonly string[], lines: readonly (readonly string[])[]): string {

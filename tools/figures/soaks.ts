@@ -5,7 +5,6 @@ import { showSeconds } from '../../bench/progress.ts';
 import { verdictOf } from '../../bench/soak/level.ts';
 import type { Course } from '../../bench/soak/soak.ts';
 import { repositoryRoot } from '../source-files.ts';
-import type { Run } from './runs.ts';
 
 const soaks = [
   { file: 'soak', what: 'Three real nodes', command: 'npm run soak' },
@@ -17,12 +16,12 @@ export function renderSoaks(chart: 'linked' | 'shown', directory = join(reposito
   const lines = soaks.map(({ file, what, command }) => {
     const path = join(directory, `${file}.json`);
     if (!existsSync(path)) return `- ${what} (\`${command}\`): no run is recorded.`;
-    const course: Course & Pick<Run, 'at' | 'commit'> = JSON.parse(readFileSync(path, 'utf8'));
+    const course: Course = JSON.parse(readFileSync(path, 'utf8'));
     const length = showSeconds((course.samples.at(-1)?.atMs ?? 0) / 1000);
     const said = `- ${what} for ${length} (\`${command}\`): ${verdictOf(course)}`;
     const link = `[chart](../../results/${file}.svg)`;
     if (chart === 'linked') return `${said} (${link}).`;
-    return `${said}. ${course.at.slice(0, 10)}, commit ${course.commit}.\n\n  !${link}\n`;
+    return `${said}.\n\n  !${link}\n`;
   });
   return lines.join('\n');
 }

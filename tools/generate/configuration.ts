@@ -13,6 +13,7 @@ import {
   topicKeys,
 } from '../../engine/metadata/config/definitions.ts';
 import { keysOfStart } from '../../engine/metadata/config/effect.ts';
+import { builtInClasses } from '../../engine/metadata/config/guard-classes.ts';
 import { groupSynonym, topicSynonyms } from '../../engine/metadata/config/synonyms.ts';
 import { type ConfigKey, valueToString } from '../../engine/metadata/config/types.ts';
 import { repositoryRoot } from '../source-files.ts';
@@ -27,7 +28,7 @@ export function renderConfiguration(): string {
   ]);
   return [
     ...introduction,
-    '## Nodes',
+    '## Brokers and controllers',
     '',
     ...broker,
     ...authorizer(),
@@ -43,68 +44,68 @@ const introduction = [
   '<!-- Written by tools/generate/configuration.ts from engine/metadata/config/definitions. Do not edit. -->',
   '# Configuration',
   '',
-  "Millrace reads Apache Kafka's keys: the same names, types, defaults and checks as Apache Kafka 4.4.",
+  "Millrace accepts Apache Kafka 4.4's properties, with the same names, types, defaults and validation.",
   '',
-  '- `npm start` without a file runs a single node on 127.0.0.1:9092 with its data in `./data`.',
-  '- `npm start -- my.properties --override key=value` reads a file in the format of Java properties; overrides win.',
-  '- Unknown keys log a warning. Keys marked *no effect* are accepted and do nothing; the log names them if that can matter.',
-  '- `listener.name.NAME.KEY` sets a key for one listener, with its name in lower case. It works for the keys of TLS and SASL',
-  '  and for `connections.max.reauth.ms`, `connection.failed.authentication.delay.ms` and `socket.request.max.bytes`.',
-  '- *Changes*: `at start` is read only then; `node` may be changed for one node while it runs; `cluster` for one or for all.',
-  '  Values of one node stand over values of all, and both over the file.',
+  '- `npm start -- my.properties --override key=value` reads a Java properties file and applies the overrides.',
+  '- Unknown properties cause a warning. Those marked *no effect* are accepted and ignored, with a warning if it matters.',
+  '- Java plugins cannot be loaded. If a property marked *custom class prevents startup* names a class that is not built in,',
+  '  the node refuses to start rather than run without that plugin.',
+  '- `listener.name.NAME.KEY` overrides a property for one listener, named in lower case. This works for TLS and SASL properties,',
+  '  `connections.max.reauth.ms`, `connection.failed.authentication.delay.ms` and `socket.request.max.bytes`.',
+  '- The update mode is `read-only` (needs a restart), `per-broker` or `cluster-wide` (also allows a cluster default).',
+  '  Per-broker configs override cluster defaults, and both override the file.',
   '',
 ];
 
 function brokerSection(keys: readonly ConfigKey[]): string[] {
-  const changes = { 'read-only': 'at start', 'per-broker': 'node', 'cluster-wide': 'cluster' };
   return keys.flatMap((key) => {
     const mode = keysOfStart.has(key.name) ? 'read-only' : key.mode;
-    return entry(key, [...common(key), `changes: ${changes[mode]}`]);
+    return entry(key, [...common(key), `update mode: ${mode}`]);
   });
 }
 
 function dynamicOnly(): string[] {
   const keys = [...dynamicOnlyBrokerKeys.values()];
-  return ['### Only set dynamically', '', ...keys.flatMap((key) => entry(key, [...common(key), 'changes: cluster']))];
+  return ['### Dynamic only', '', ...keys.flatMap((key) => entry(key, [...common(key), 'update mode: cluster-wide']))];
 }
 
 function authorizer(): string[] {
   const keys = brokerSection([...authorizerKeys.values()]);
-  return ['### The authorizer', '', 'They have an effect only if `authorizer.class.name` is set.', '', ...keys];
+  return ['### Authorizer', '', 'These apply only if `authorizer.class.name` is set.', '', ...keys];
 }
 
 function own(): string[] {
   const keys = brokerSection([...millraceKeys.values()]);
-  return ["### Millrace's own", '', 'Apache Kafka has none of these.', '', ...keys];
+  return ['### Millrace extensions', '', 'Apache Kafka does not have these properties.', '', ...keys];
 }
 
 function topics(): string[] {
   const keys = [...topicKeys.values()].filter(({ name, internal }) => !internal || schemaCheckKeys.has(name));
   const section = keys.flatMap((key) => {
     const facts = common(key);
-    const behind = topicSynonyms.get(key.name)?.map((one) => `\`${one.name}\``);
-    if (behind !== undefined) facts.push(`default from: ${behind.join(', ')}`);
+    const synonyms = topicSynonyms.get(key.name)?.map((one) => `\`${one.name}\``);
+    if (synonyms !== undefined) facts.push(`default from: ${synonyms.join(', ')}`);
     return entry(key, facts);
   });
-  return ['## Topics', '', 'Changed at any time, for one topic.', '', ...section];
+  return ['## Topics', '', 'Topic configs can be changed at any time.', '', ...section];
 }
 
 function groups(): string[] {
   const section = [...groupKeys.values()].flatMap((key) => {
-    const behind = groupSynonym(key.name);
-    return entry(key, behind === null ? common(key) : [...common(key), `default from: \`${behind}\``]);
+    const synonyms = groupSynonym(key.name);
+    return entry(key, synonyms === null ? common(key) : [...common(key), `default from: \`${synonyms}\``]);
   });
-  return ['## Groups', '', 'Changed at any time, for one group.', '', ...section];
+  return ['## Groups', '', 'Group configs can be changed at any time.', '', ...section];
 }
 
 function metrics(): string[] {
   const section = [...clientMetricsKeys.values()].flatMap((key) => entry(key, common(key)));
-  return ['## Client metrics', '', 'A subscription to the metrics of clients (KIP-714).', '', ...section];
+  return ['## Client metrics', '', 'These configs define a client metrics subscription (KIP-714).', '', ...section];
 }
 
 function common(key: ConfigKey): string[] {
   const facts = [key.type.toLowerCase()];
-  if (key.defaultValue === undefined) facts.push('must be set');
+  if (key.defaultValue === undefined) facts.push('required');
   else if (key.defaultValue !== null) facts.push(`default: ${shown(valueToString(key.defaultValue, key.type) ?? '')}`);
   if (key.valid !== '' && key.valid !== 'list') facts.push(key.valid);
   return facts;
@@ -115,8 +116,10 @@ function shown(value: string): string {
 }
 
 function entry(key: ConfigKey, facts: readonly string[]): string[] {
-  const all = key.hasEffect ? facts : [...facts, '*no effect*'];
-  return [`**\`${key.name}\`** (${all.join('; ')})  `, `${key.documentation}`, ''];
+  const classes = builtInClasses(key.name);
+  const marks = classes !== undefined ? ['*custom class prevents startup*'] : key.hasEffect ? [] : ['*no effect*'];
+  const builtIn = classes?.length ? ` Built in: ${classes.map(shown).join(', ')}.` : '';
+  return [`**\`${key.name}\`** (${[...facts, ...marks].join('; ')})  `, `${key.documentation}${builtIn}`, ''];
 }
 
 if (import.meta.main) {

@@ -24,7 +24,7 @@ const internal = () => true;
 
 /** The parts of the broker's keys, in the order in which the documentation lists them. */
 export const brokerTables: readonly { readonly title: string; readonly table: string }[] = [
-  { title: 'The node and the metadata quorum', table: brokerKraftTable },
+  { title: 'Node and metadata quorum', table: brokerKraftTable },
   { title: 'Listeners, connections, requests, quotas, metrics', table: brokerNetworkTable },
   { title: 'Logs', table: brokerLogTable },
   { title: 'Replication', table: brokerReplicationTable },

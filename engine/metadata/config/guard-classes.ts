@@ -43,13 +43,18 @@ const guards: Readonly<Record<string, readonly string[]>> = {
   'ssl.engine.factory.class': [`${security}.ssl.DefaultSslEngineFactory`],
 };
 
+/** The classes that a node accepts for a plugin key; undefined if the key names no security or policy plugin. */
+export function builtInClasses(key: string): readonly string[] | undefined {
+  return Object.hasOwn(guards, key) ? guards[key] : undefined;
+}
+
 /**
  * The reason, in Apache Kafka's words, why a key cannot name this class; null for all other keys and values. The key may
  * begin with a listener's name.
  */
 export function guardProblem(name: string, text: string): string | null {
   const key = listenerOverride(name)?.key ?? name;
-  const known = Object.hasOwn(guards, key) ? guards[key] : undefined;
+  const known = builtInClasses(key);
   const value = text.trim();
   if (known === undefined || value === '' || known.includes(value)) return null;
   return invalidValue(key, value, `Class ${value} could not be found.`);

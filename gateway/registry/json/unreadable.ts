@@ -30,7 +30,7 @@ const lenient: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why a new schema may not follow an older one, by the rules of Confluent's registry; empty if it may. docs/features/gateway.md
+ * Why a new schema may not follow an older one, by the rules of Confluent's registry; empty if it may. docs/features/schema-registry.md
  * names the few changes that are judged otherwise. Throws TooManySteps.
  */
 export function unreadableByJson(reader: Shape, writer: Shape, steps = new Steps(), isLenient = false): Reasons {

@@ -39,6 +39,55 @@ test('links between pages lead somewhere', () => {
   assert.deepEqual(broken, []);
 });
 
+/** The anchors that GitHub derives from a page's headings. */
+function anchorsOf(page: string): string[] {
+  return Array.from(readSource(page).matchAll(/^#+ (.+)$/gm), ([, heading]) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\d _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+test('links to sections name an existing heading', () => {
+  const broken: string[] = [];
+  for (const page of pages) {
+    for (const [, file, anchor] of readSource(page).matchAll(/\]\(([\w./-]*)#([^)\s]+)\)/g)) {
+      const target = file === '' ? page : normalize(join(dirname(page), file));
+      if (!exists(target) || !anchorsOf(target).includes(anchor)) broken.push(`${page}: ${file}#${anchor}`);
+    }
+  }
+  assert.deepEqual(broken, []);
+});
+
+test('the index links to every page of the manual', () => {
+  const index = readSource('docs/README.md');
+  const manual = pages.filter((page) => /^docs\/(?:getting-started|operations|features|reference)\//.test(page));
+  assert.ok(manual.length > 20);
+  assert.deepEqual(
+    manual.filter((page) => !index.includes(`](${page.slice('docs/'.length)})`)),
+    [],
+  );
+});
+
+test("operators' search terms appear in a heading of the right page", () => {
+  const expected = {
+    truncation: 'failures',
+    'authentication failed': 'troubleshooting',
+    'consumer lag': 'monitoring',
+    decommission: 'nodes',
+    'disaster recovery': 'restore',
+    'rolling upgrade': 'upgrades',
+    reassignment: 'balancing',
+    'under-replicated': 'troubleshooting',
+    fencing: 'failures',
+    backpressure: 'tuning',
+  };
+  for (const [term, page] of Object.entries(expected)) {
+    assert.match(readSource(`docs/operations/${page}.md`), new RegExp(`^#+ .*${term}`, 'im'), `${page}: ${term}`);
+  }
+});
+
 test('the map in docs/ARCHITECTURE.md names every folder of sources', () => {
   const map = readSource('docs/ARCHITECTURE.md').split('## Map of folders')[1].split('\n## ')[0];
   const parts = readdirSync(join(repositoryRoot, 'engine'), { withFileTypes: true });
@@ -81,7 +130,7 @@ function factsOf(page: string): Record<'commands' | 'links' | 'figures', readonl
     links: Array.from(text.matchAll(/\]\(([^)\s]+)\)/g), ([, target]) => target!)
       .filter((target) => !target.startsWith('README'))
       .sort(),
-    figures: (headline.match(/\d[\d.,]*/g) ?? []).sort(),
+    figures: (headline.match(/\d+(?:[.,]\d+)*/g) ?? []).sort(),
   };
 }
 

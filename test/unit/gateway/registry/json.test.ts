@@ -69,7 +69,7 @@ const follows: readonly [string, unknown, unknown, string[]][] = [
   ['a limit above a constant', { const: 1 }, { type: 'integer', exclusiveMinimum: 1 }, ['TYPE_CHANGED']],
   ['a field for a constant', { const: { a: ['b'] } }, { properties: { a: { items: text } }, required: ['a'] }, []],
   ['a field against a constant', { const: { a: ['b'] } }, { properties: { a: { items: number } } }, ['TYPE_CHANGED']],
-  // From here on, Confluent's registry judges otherwise, and docs/features/gateway.md says so.
+  // From here on, Confluent's registry judges otherwise, and docs/features/schema-registry.md says so.
   [
     'a pattern for names that were free',
     { type: 'object' },

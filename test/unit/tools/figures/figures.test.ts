@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pagePlanOf } from '../../../../bench/page-figures.ts';
 import { renderHeadlines } from '../../../../tools/figures/headlines.ts';
 import { freshFiles, withFigures } from '../../../../tools/figures/main.ts';
-import { nameOf, renderOverview, renderProvenance, renderWeakSpots } from '../../../../tools/figures/overview.ts';
+import { renderOverview, renderWeakSpots } from '../../../../tools/figures/overview.ts';
 import { overviewChart } from '../../../../tools/figures/overview-charts.ts';
 import { overviewRows } from '../../../../tools/figures/overview-rows.ts';
 import { noResults, renderFigures } from '../../../../tools/figures/render.ts';
@@ -51,26 +51,19 @@ test('a run with warm brokers stands before newer ones without', () => {
   const warm = { ...run('2026-01-01', 'fetch', 1), flags: { warmSeconds: 60 } };
   const newest = newestRuns([warm, run('2026-01-02', 'fetch', 2)]);
   assert.equal(newest.get('fetch'), warm);
-  assert.match(renderFigures([warm]), /- fetch: 7 rounds, brokers warm; /);
+  assert.match(renderFigures([warm]), /^\| fetch, .* \| 1 \(0\.9–1\.1\) \|.* \*\*0\.01×\*\* /m);
 });
 
-test('a row shows medians, quartiles, ratios, and where they come from', () => {
+test('a row shows medians, quartiles, ratios and its machine', () => {
   const sink = { 'MB/s': spread(500) };
   const one = run('2026-01-02T03:04:05Z', 'produce-64k', 400);
-  const counters = { producedBytes: 1000, copiedProduceBytes: 50 };
-  const cold = { ...one, summary: { ...one.summary, sink }, counters };
-  const text = renderFigures([cold]);
-  assert.match(text, /\| 400 \(360–440\) \| 100 \(90–110\) \| 500 \(450–550\) \| {2}\| 80 % \| 4× \|\n/);
-  assert.match(renderFigures([warmed(cold)]), /\(450–550\) \| \*\*4×\*\* \| 80 % \| 9× \|\n/);
-  assert.match(text, /produce-64k: 7 rounds; 2026-01-02; commit abc; A CPU × 2, 16 GB, linux, Node v26; 0\.05 bytes/);
-});
-
-test('of what was fetched the copied bytes are those of fetches, whichever sink stood beside', () => {
-  const counters = { producedBytes: 1000, copiedProduceBytes: 50, fetchedBytes: 1000, copiedFetchBytes: 20 };
-  for (const workload of ['fetch', 'fetch sink=stores']) {
-    const text = renderFigures([{ ...run('2026-01-02T03:04:05Z', workload, 400), counters }]);
-    assert.match(text, /; 0\.02 bytes copied a byte/, workload);
-  }
+  const cold = { ...one, summary: { ...one.summary, sink } };
+  const elsewhere = { ...run('2026', 'fetch', 1), machine: { ...machine, cpu: 'Another CPU' }, doubts: ['unsteady'] };
+  const text = renderFigures([cold, elsewhere]);
+  assert.match(text, /\| 400 \(360–440\) \| 100 \(90–110\) \| 500 \(450–550\) \| {2}\| 80 % \| 4× \| A \|\n/);
+  assert.match(renderFigures([warmed(cold)]), /\(450–550\) \| \*\*4×\*\* \| 80 % \| 9× \| A \|\n/);
+  assert.match(text, /^\| fetch, .* \| B † \|$/m);
+  assert.match(text, /^- A: A CPU × 2, 16 GB, linux, Node v26\.\n- B: Another CPU × 2/m);
 });
 
 test('a claim stands on the page only where both brokers were warm', () => {
@@ -85,23 +78,27 @@ test('a page without markers is refused', () => {
   assert.throws(() => withFigures('no markers', 'figures', 'x'));
 });
 
-test('the headlines are rounded ratios to Apache Kafka, and only of what was measured beside it when it was warm', () => {
-  const flags = { warmSeconds: 60 };
-  const alone = { ...run('2026-01-02', 'produce-1', 1), flags, summary: { ours: { 'requests/s': spread(5) } } };
-  assert.equal(
-    renderHeadlines([{ ...run('2026-01-02', 'produce-64k', 1234), flags }, alone]),
-    '- 12 × the throughput with batches of 64 KB',
-  );
+test('the README shows both values, and only comparisons with a warm Apache Kafka', () => {
+  const rowsOf = (runs: Run[]): string[] => renderHeadlines(runs).split('\n').slice(2);
+  const fast = warmed(run('2026', 'produce-64k', 1234));
+  const alone = { ...warmed(run('2026', 'produce-1', 1)), summary: { ours: { 'requests/s': spread(5) } } };
+  assert.deepEqual(rowsOf([fast, alone]), ['| Produce, 64 KB batches (MB/s) | 1 | 1,234 | 100 | 12.3× better |']);
+  assert.match(rowsOf([{ ...fast, machine: { ...machine, cores: 8 } }])[0], /\| ≤ 7 \|/);
   assert.equal(renderHeadlines([alone]), noResults);
-  assert.equal(renderHeadlines([run('2026-01-02', 'produce-64k', 1234)]), noResults);
-  const java = (workload: string, ours: number): Run => ({
-    ...run('2026-01-02', workload, 1),
-    flags,
-    summary: { ours: { 'records/s': spread(ours) }, peer: { 'records/s': spread(100) } },
-  });
-  const limited = "× the throughput where Apache Kafka's own Java clients are the limit";
-  assert.equal(renderHeadlines([java('java-produce', 118), java('java-fetch', 102)]), `- 1.0 to 1.2 ${limited}`);
-  assert.equal(renderHeadlines([java('java-produce', 102), java('java-fetch', 102)]), `- 1.0 ${limited}`);
+  assert.equal(renderHeadlines([run('2026', 'produce-64k', 1234)]), noResults);
+  const start = {
+    ...fast,
+    workload: 'start',
+    summary: { ours: { 'warm ms': spread(50) }, peer: { 'warm ms': spread(100) } },
+  };
+  assert.deepEqual(rowsOf([start]), ['| Startup time (ms) | 1 | 50 | 100 | 2.0× better |']);
+});
+
+test('the README includes the worst result, even if it is not a headline', () => {
+  const withLargeBatches = (speed: number): string =>
+    renderHeadlines([warmed(run('2026', 'produce-64k', 400)), warmed(run('2026', 'produce-1m', speed))]);
+  assert.match(withLargeBatches(50), /1 MB batches \(MB\/s\) \| 1 \| 50 \| 100 \| 2\.0× worse/);
+  assert.doesNotMatch(withLargeBatches(500), /1 MB/);
 });
 
 test('a round that stalled does not cost a run its place', () => {
@@ -110,7 +107,7 @@ test('a round that stalled does not cost a run its place', () => {
   assert.equal(newestRuns([run('2026-01-01', 'fetch', 1), newer]).get('fetch'), newer);
 });
 
-test('the overview has each aim beside its figure, and a cold ratio neither meets an aim nor gets a bar', () => {
+test('a cold comparison gets neither a verdict nor a bar in the overview', () => {
   const doubts = ['other programs used 1 cores'];
   const runs = [
     warmed(run('2026', 'produce-64k', 400)),
@@ -119,27 +116,24 @@ test('the overview has each aim beside its figure, and a cold ratio neither meet
   ];
   const lines = renderOverview(runs).split('\n');
   for (const line of [
-    '| 64 KB batches, MB/s | 400 | 100 | **4×** | 9× | 3.5×, met | `produce-64k` |',
-    '| 1 MB batches, MB/s | 90 | 100 | **0.9×** † | 9× | 1.5×, missed | `produce-1m` |',
-    '| 1 MB batches on a disk, MB/s |  |  | not measured |  | 1.5× | `"produce-1m disk"` |',
-    '| three nodes, acks=all, 64 KB, MB/s | 110 | 100 | only cold | 1.1× | 3× | `cluster-produce-64k` |',
+    '| Produce, 64 KB batches (MB/s) | 400 | 100 | 4.0× better | A |',
+    '| Produce, 1 MB batches (MB/s) | 90 | 100 | 1.1× worse | A † |',
+    '| Produce, 1 MB batches, on disk (MB/s) |  |  | not measured |  |',
+    '| Produce, three replicas (MB/s) | 110 | 100 | measured cold only | A |',
   ]) {
     assert.ok(lines.includes(line), `${line} is not in\n${lines.join('\n')}`);
   }
-  assert.match(
-    renderWeakSpots(runs),
-    /or better\*\* in: 1 MB batches \(0\.9×\)\. .* in: three nodes.*\(1\.1×, cold\)\.$/,
-  );
-  assert.match(renderProvenance(runs), /^- A CPU × 2.*\n- † produce-1m: other programs used 1 cores\.$/);
+  assert.match(renderWeakSpots(runs), /or better\*\* in: Produce, 1 MB batches\. .* in: Produce, three replicas\.$/);
   const chart = overviewChart('throughput', runs);
-  assert.match(chart, />64 KB batches<[\s\S]*>1 MB batches</);
-  assert.doesNotMatch(chart, /three nodes|NaN/);
+  assert.match(chart, />Produce, 64 KB batches<[\s\S]*>Produce, 1 MB batches</);
+  assert.doesNotMatch(chart, /three replicas|NaN/);
 });
 
 test('one command measures exactly the figures of the overview, in at most 75 minutes', () => {
   const { nodes, clusters } = pagePlanOf([])!;
   const steps = [...nodes, ...clusters];
-  const shown = new Set(overviewRows.map((row) => nameOf(row).replaceAll(/[`"]/g, '')).filter((name) => name !== ''));
+  const names = overviewRows.map(({ workload }) => workload.replace(' sink=stores', ''));
+  const shown = new Set(names.filter((name) => !name.startsWith('openmessaging')));
   assert.deepEqual(steps.map(({ name }) => name).sort(), [...shown].sort());
   assert.ok(steps.every(({ options }) => options.warmSeconds === 60));
   assert.ok(steps.reduce((sum, { seconds }) => sum + seconds, 0) <= 75 * 60);

@@ -1,8 +1,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { guardProblem } from '../../../../engine/metadata/config/guard-classes.ts';
 import { configurationPage, renderConfiguration } from '../../../../tools/generate/configuration.ts';
 
 test('docs/reference/configuration.md is what the tables of keys say', () => {
   assert.equal(readFileSync(configurationPage, 'utf8'), renderConfiguration());
+});
+
+test('keys that reject a custom class at startup have their own mark instead of "no effect"', () => {
+  const entries = Array.from(renderConfiguration().matchAll(/^\*\*`(\S+)`\*\* (.*)$/gm));
+  const rejecting = entries.filter(([, name]) => guardProblem(name, 'com.example.Plugin') !== null);
+  assert.ok(rejecting.some(([, name]) => name === 'create.topic.policy.class.name'));
+  assert.deepEqual(
+    entries.filter(([, , facts]) => facts.includes('*custom class prevents startup*')),
+    rejecting,
+  );
+  for (const [line] of rejecting) assert.doesNotMatch(line, /no effect/);
 });

@@ -107,7 +107,7 @@ test('the gateway of a container is no way around certificates', () => {
 });
 
 test('the example for compose makes a broker for this machine and for other containers', () => {
-  const page = readFileSync(join(import.meta.dirname, '../../../../../docs/operations/cluster-setup.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../../../docs/getting-started/containers.md'), 'utf8');
   const [, example] = /```yaml compose\n([\s\S]*?)```/.exec(page)!;
   const environment = Object.fromEntries(
     [...example!.matchAll(/^ +(KAFKA_\w+): (.*)$/gm)].map(([, name, value]) => [name, value]),

@@ -1,40 +1,40 @@
 /** The node, its listeners towards the controller, the metadata quorum. The columns are explained in ../definition-table.ts. */
 export const brokerKraftTable = `
-alter.config.policy.class.name | CLASS | null | | low | read-only, no effect | A Java class that Apache Kafka asks before it accepts a configuration change. Classes cannot be loaded here.
-auto.leader.rebalance.enable | BOOLEAN | true | | high | read-only | Whether the controller moves leadership back to the preferred replicas from time to time.
-broker.heartbeat.interval.ms | INT | 2000 | | medium | read-only | How often a broker tells the active controller that it is alive.
-broker.id | INT | -1 | | high | read-only | Older name of node.id. When both are given they must agree.
-broker.rack | STRING | null | | medium | read-only | The rack, zone or data centre that this broker is in. Replicas of a new topic are spread over racks, and a consumer with the same rack may be sent to a replica there.
-broker.session.timeout.ms | INT | 9000 | | medium | read-only | After how long without a heartbeat the controller fences a broker.
-config.providers | LIST | | list | low | cluster-wide | Names of providers that fill in \${provider:path:key} in this file when the node starts: from the environment, a properties file or a directory (docs/operations/security.md).
-controller.listener.names | LIST | required | non-empty list | high | read-only | Names of the listeners that the controller answers on. A node with only the broker role uses the first to find out how to reach the controllers.
-controller.quorum.append.linger.ms | INT | 25 | [0,...] | medium | read-only, no effect | How long the metadata leader gathers records before it writes and flushes them, unless nothing is in flight.
-controller.quorum.auto.join.enable | BOOLEAN | false | | low | read-only | Whether a controller that is an observer adds itself to the voters of a dynamic quorum.
-controller.quorum.bootstrap.servers | LIST | | bootstrap servers | high | read-only | Addresses host:port of some controllers, from which the others are discovered. It is the way of dynamic quorums.
-controller.quorum.election.backoff.max.ms | INT | 1000 | [0,...] | high | read-only | Upper bound of the random pause after an election without a winner.
-controller.quorum.election.timeout.ms | INT | 1000 | [0,...] | high | read-only | How long a candidate waits for the votes it needs before it tries again.
-controller.quorum.fetch.max.bytes | INT | 1048576 | [1,...] | low | read-only | How many bytes of the metadata log one fetch asks for.
-controller.quorum.fetch.snapshot.max.bytes | INT | 1048576 | [1,...] | low | read-only | How many bytes of a metadata snapshot one request asks for.
-controller.quorum.fetch.timeout.ms | INT | 2000 | [0,...] | high | read-only | How long a voter goes without a successful fetch from the leader before it stands for election; and a leader without fetches from a majority resigns after this long.
-controller.quorum.request.timeout.ms | INT | 2000 | [0,...] | medium | read-only | How long a request between members of the metadata quorum may take.
-controller.quorum.retry.backoff.ms | INT | 20 | [0,...] | low | read-only | Pause before a failed request between members of the metadata quorum is sent again.
-controller.quorum.voters | LIST | | voters | high | read-only | The fixed set of voters, as id@host:port separated by commas. Leave it out when the voters are kept in the metadata log itself (controller.quorum.bootstrap.servers).
-controller.quota.window.num | INT | 11 | [1,...] | low | read-only | How many samples the rate of topic and partition changes is computed over.
-controller.quota.window.size.seconds | INT | 1 | [1,...] | low | read-only | Length of one of those samples.
-controller.socket.timeout.ms | INT | 30000 | | medium | read-only, no effect | Time limit on the sockets between brokers and the controller.
-create.topic.policy.class.name | CLASS | null | | low | read-only, no effect | A Java class that Apache Kafka asks before a topic is created. Classes cannot be loaded here.
-early.start.listeners | LIST | null | list | high | read-only, no effect | Listeners that open before the node has loaded its authorizer. Unset means the controller's listeners.
-initial.broker.registration.timeout.ms | INT | 60000 | | medium | read-only | How long a starting broker tries to register with the controller before it gives up and exits.
-leader.imbalance.check.interval.seconds | LONG | 300 | [1,...] | high | read-only | How often the controller looks for partitions that are not led by their preferred replica.
-metadata.log.dir | STRING | null | | high | read-only | Directory of the metadata log. Unset means the first of log.dirs.
-metadata.log.max.record.bytes.between.snapshots | LONG | 20971520 | [1,...] | high | read-only | After how many bytes of new records a snapshot of the metadata is made.
-metadata.log.max.snapshot.interval.ms | LONG | 3600000 | [0,...] | high | read-only | After how long a snapshot of the metadata is made if there were changes; 0 switches this reason off.
-metadata.log.segment.bytes | INT | 1073741824 | [8388608,...] | high | read-only | Size at which a segment of the metadata log is closed.
-metadata.log.segment.ms | LONG | 604800000 | | high | read-only | Age at which a segment of the metadata log is closed.
-metadata.max.idle.interval.ms | INT | 500 | [0,...] | low | read-only | When nothing was written to the metadata log for this long the active controller adds an empty record, so that lag can be measured; 0 switches it off.
-metadata.max.retention.bytes | LONG | 104857600 | | high | read-only | Size of metadata log and snapshots above which old ones are deleted.
-metadata.max.retention.ms | LONG | 604800000 | | high | read-only | Age above which old metadata segments and snapshots are deleted.
-node.id | INT | required | [0,...] | high | read-only | This node's number, different from every other node's in the cluster.
-process.roles | LIST | required | non-empty list of [broker, controller] | high | read-only | What this node is: broker, controller, or both.
-unclean.leader.election.enable | BOOLEAN | false | | high | cluster-wide | Whether a replica that is not in sync may lead when no other is left, at the price of lost records.
+alter.config.policy.class.name | CLASS | null | | low | read-only, no effect | A Java plugin that validates configuration changes in Apache Kafka.
+auto.leader.rebalance.enable | BOOLEAN | true | | high | read-only | Whether the controller periodically runs preferred leader elections.
+broker.heartbeat.interval.ms | INT | 2000 | | medium | read-only | The interval between a broker's heartbeats to the active controller.
+broker.id | INT | -1 | | high | read-only | An alias of node.id. If both are set, they must match.
+broker.rack | STRING | null | | medium | read-only | The broker's rack or availability zone, used for replica placement and for fetching from the closest replica.
+broker.session.timeout.ms | INT | 9000 | | medium | read-only | The controller fences a broker that sends no heartbeat for this long.
+config.providers | LIST | | list | low | cluster-wide | The names of providers that resolve \${provider:path:key} at startup from the environment, a properties file or a directory (docs/operations/security.md).
+controller.listener.names | LIST | required | non-empty list | high | read-only | The names of the controller's listeners. A broker uses the first to connect to the controllers.
+controller.quorum.append.linger.ms | INT | 25 | [0,...] | medium | read-only, no effect | How long the metadata leader batches records while another write is in flight.
+controller.quorum.auto.join.enable | BOOLEAN | false | | low | read-only | Whether an observer controller automatically joins a dynamic quorum as a voter.
+controller.quorum.bootstrap.servers | LIST | | bootstrap servers | high | read-only | The host:port addresses used to discover a dynamic quorum.
+controller.quorum.election.backoff.max.ms | INT | 1000 | [0,...] | high | read-only | The maximum random backoff after a failed election.
+controller.quorum.election.timeout.ms | INT | 1000 | [0,...] | high | read-only | How long a candidate waits for a majority before retrying.
+controller.quorum.fetch.max.bytes | INT | 1048576 | [1,...] | low | read-only | The maximum size of a metadata log fetch.
+controller.quorum.fetch.snapshot.max.bytes | INT | 1048576 | [1,...] | low | read-only | The maximum size of a metadata snapshot fetch.
+controller.quorum.fetch.timeout.ms | INT | 2000 | [0,...] | high | read-only | A voter starts an election after this long without a successful fetch, and a leader resigns after this long without fetches from a majority.
+controller.quorum.request.timeout.ms | INT | 2000 | [0,...] | medium | read-only | The timeout for requests within the metadata quorum.
+controller.quorum.retry.backoff.ms | INT | 20 | [0,...] | low | read-only | The backoff before retrying a request within the metadata quorum.
+controller.quorum.voters | LIST | | voters | high | read-only | The voters of a static quorum, as comma-separated id@host:port. For a dynamic quorum, use controller.quorum.bootstrap.servers instead.
+controller.quota.window.num | INT | 11 | [1,...] | low | read-only | The number of samples for controller mutation quotas.
+controller.quota.window.size.seconds | INT | 1 | [1,...] | low | read-only | The duration of each sample.
+controller.socket.timeout.ms | INT | 30000 | | medium | read-only, no effect | The socket timeout between brokers and the controller.
+create.topic.policy.class.name | CLASS | null | | low | read-only, no effect | A Java plugin that validates topic creation in Apache Kafka.
+early.start.listeners | LIST | null | list | high | read-only, no effect | Listeners that open before the authorizer has loaded. Defaults to the controller listeners.
+initial.broker.registration.timeout.ms | INT | 60000 | | medium | read-only | How long a starting broker tries to register with the controller before it exits.
+leader.imbalance.check.interval.seconds | LONG | 300 | [1,...] | high | read-only | The interval between checks for partitions that are not led by their preferred replica.
+metadata.log.dir | STRING | null | | high | read-only | Directory of the metadata log. Defaults to the first of log.dirs.
+metadata.log.max.record.bytes.between.snapshots | LONG | 20971520 | [1,...] | high | read-only | The number of new metadata bytes that triggers a snapshot.
+metadata.log.max.snapshot.interval.ms | LONG | 3600000 | [0,...] | high | read-only | The maximum time between snapshots while the metadata changes; 0 disables time-based snapshots.
+metadata.log.segment.bytes | INT | 1073741824 | [8388608,...] | high | read-only | The size at which a metadata log segment is rolled.
+metadata.log.segment.ms | LONG | 604800000 | | high | read-only | The age at which a metadata log segment is rolled.
+metadata.max.idle.interval.ms | INT | 500 | [0,...] | low | read-only | The idle time after which the active controller appends a no-op record, so that lag can be measured; 0 disables this.
+metadata.max.retention.bytes | LONG | 104857600 | | high | read-only | The total size of the metadata log and snapshots above which the oldest are deleted.
+metadata.max.retention.ms | LONG | 604800000 | | high | read-only | The age at which old metadata segments and snapshots are deleted.
+node.id | INT | required | [0,...] | high | read-only | The node's ID, which must be unique in the cluster.
+process.roles | LIST | required | non-empty list of [broker, controller] | high | read-only | The node's roles: broker, controller or both.
+unclean.leader.election.enable | BOOLEAN | false | | high | cluster-wide | Whether a replica outside the ISR can be elected as a last resort, which may lose data.
 `;

@@ -19,8 +19,8 @@ export const alerts: readonly Alert[] = [
     severity: 'critical',
     expression: 'up == 0 and on (job, instance) last_over_time(millrace_build_info[1d])',
     forMinutes: 2,
-    summary: '{{ $labels.instance }} does not answer scrapes.',
-    action: 'Read the end of its log and start it again; if its disks are lost, replace the node.',
+    summary: '{{ $labels.instance }} is not responding to scrapes.',
+    action: 'Check its log and restart it. If its disks are lost, replace the node.',
   },
   {
     name: 'MillraceNoActiveController',
@@ -28,15 +28,16 @@ export const alerts: readonly Alert[] = [
     expression: `sum by (job) (${ofMillrace('kafka_controller_kafkacontroller_activecontrollercount')}) == 0`,
     forMinutes: 1,
     summary: '{{ $labels.job }} has no active controller, so no partition can get a new leader.',
-    action: 'Start the controllers that are down, or mend the network between them: more than half must be in contact.',
+    action: 'Start the controllers that are down, or fix the network between them. The quorum needs a majority.',
   },
   {
     name: 'MillraceVoterMissing',
     severity: 'warning',
     expression: 'max by (job) (millrace_silent_voters or millrace_controller_without_vote) > 0',
     forMinutes: 5,
-    summary: 'A controller of {{ $labels.job }} is silent or has no vote, so the quorum survives fewer failures.',
-    action: 'Run `millrace status`, which names the controller and the cure.',
+    summary:
+      'A controller of {{ $labels.job }} is unresponsive or not a voter, so the quorum tolerates fewer failures.',
+    action: 'Run `millrace status`, which shows the controller and the fix.',
   },
   {
     name: 'MillraceOfflinePartitions',
@@ -52,7 +53,8 @@ export const alerts: readonly Alert[] = [
     severity: 'critical',
     expression: ofMillrace('kafka_server_replicamanager_underminisrpartitioncount > 0'),
     forMinutes: 1,
-    summary: '{{ $value }} partitions on {{ $labels.instance }} refuse records with acks=all.',
+    summary:
+      '{{ $value }} partitions on {{ $labels.instance }} are below min.insync.replicas and reject writes with acks=all.',
     action: 'Bring back the missing replicas, which `kafka-topics.sh --describe --under-min-isr-partitions` shows.',
   },
   {
@@ -60,18 +62,18 @@ export const alerts: readonly Alert[] = [
     severity: 'warning',
     expression: ofMillrace('kafka_server_replicamanager_underreplicatedpartitions > 0'),
     forMinutes: 10,
-    summary: '{{ $value }} partitions on {{ $labels.instance }} have replicas out of sync.',
+    summary: '{{ $value }} partitions on {{ $labels.instance }} are under-replicated.',
     action:
-      'Find the missing or slow broker with `kafka-topics.sh --describe --under-replicated-partitions`, and stop no other node meanwhile.',
+      'Find the missing or slow broker with `kafka-topics.sh --describe --under-replicated-partitions`, and do not stop any other node.',
   },
   {
     name: 'MillraceUncleanElection',
     severity: 'critical',
     expression: `max by (job) (${ofMillrace('increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])')}) > 0`,
     forMinutes: 0,
-    summary: 'A replica of {{ $labels.job }} that was not in sync became leader, so acknowledged records may be lost.',
+    summary: '{{ $labels.job }} had an unclean leader election, so acknowledged records may be lost.',
     action:
-      'Tell the owners of the topics that allow it, and set unclean.leader.election.enable=false where a loss is worse than a pause.',
+      'Notify the owners of the topics that allow unclean elections, and set unclean.leader.election.enable=false where data loss is worse than downtime.',
   },
   {
     name: 'MillraceDiskNearlyFull',
@@ -80,32 +82,32 @@ export const alerts: readonly Alert[] = [
     forMinutes: 5,
     summary:
       '{{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and goes offline when it is full.',
-    action: 'Lower the retention of the largest topics, move partitions to other disks, or enlarge the disk.',
+    action: 'Lower the retention of the largest topics, reassign partitions to other disks, or enlarge the disk.',
   },
   {
     name: 'MillraceLogDirectoryOffline',
     severity: 'critical',
     expression: ofMillrace('kafka_log_logmanager_logdirectoryoffline == 1'),
     forMinutes: 0,
-    summary: '{{ $labels.logDirectory }} on {{ $labels.instance }} is offline after an error of its disk.',
-    action: 'Read the error in the log of the node, free or replace the disk, and restart the node.',
+    summary: '{{ $labels.logDirectory }} on {{ $labels.instance }} is offline after a disk error.',
+    action: 'Check the error in the server log, free or replace the disk, and restart the node.',
   },
   {
     name: 'MillraceShardDied',
     severity: 'warning',
     expression: 'increase(millrace_shard_deaths_total[10m]) > 0',
     forMinutes: 0,
-    summary: 'Shard {{ $labels.shard }} of {{ $labels.instance }} died and was started again.',
-    action: 'Report it, with the file that `millrace debug bundle --log LOG_OF_THE_NODE` writes.',
+    summary: 'Shard {{ $labels.shard }} of {{ $labels.instance }} crashed and was restarted.',
+    action: 'Report a bug, and attach the output of `millrace debug bundle --log SERVER_LOG`.',
   },
   {
     name: 'MillraceConsumerGroupBehind',
     severity: 'warning',
     expression: 'max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds) > 300',
     forMinutes: 5,
-    summary: 'The group {{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind.',
+    summary: 'Group {{ $labels.consumergroup }} has a consumer lag of {{ $value | humanizeDuration }}.',
     action:
-      'Check with `millrace group describe` that its consumers run and commit; add some if they are busy, or delete the group if it is out of use.',
+      'Check with `millrace group describe` that its consumers are running and committing. Add consumers if they are overloaded, or delete the group if it is unused.',
   },
   {
     name: 'MillraceShareGroupBehind',
@@ -115,7 +117,7 @@ export const alerts: readonly Alert[] = [
     summary:
       'The share group {{ $labels.sharegroup }} has an unfinished record that is {{ $value | humanizeDuration }} old.',
     action:
-      'Check with `kafka-share-groups.sh --describe` that its consumers run and acknowledge, and add some if they are busy.',
+      'Check with `kafka-share-groups.sh --describe` that its consumers are running and acknowledging. Add consumers if they are overloaded.',
   },
   {
     name: 'MillraceLagNotMeasured',
@@ -123,16 +125,17 @@ export const alerts: readonly Alert[] = [
     expression: 'millrace_lag_offsets_left_out > 0',
     forMinutes: 10,
     summary:
-      '{{ $labels.instance }} does not measure the lag of {{ $value }} offsets, so some groups can fall behind unseen.',
-    action: 'Delete groups that are out of use, or raise millrace.metrics.lag.offsets.max and restart the node.',
+      '{{ $labels.instance }} does not measure the lag of {{ $value }} offsets, so some groups are not monitored.',
+    action: 'Delete unused groups, or raise millrace.metrics.lag.offsets.max and restart the node.',
   },
   {
     name: 'MillraceTierFailing',
     severity: 'warning',
     expression: 'millrace_tier_failing > 0',
     forMinutes: 10,
-    summary: 'Tiered storage fails on {{ $labels.instance }} ({{ $labels.work }}); without copies its disks fill up.',
-    action: 'Run `millrace status`, which says why.',
+    summary:
+      'Tiered storage is failing on {{ $labels.instance }} ({{ $labels.work }}). Without uploads, its disks will fill up.',
+    action: 'Run `millrace status` to see the cause.',
   },
   {
     name: 'MillraceTierSegmentsUnlisted',
@@ -141,7 +144,7 @@ export const alerts: readonly Alert[] = [
     forMinutes: 1,
     summary:
       '{{ $value }} offsets of {{ $labels.topic }} cannot be read, because __remote_log_metadata has lost their segments.',
-    action: 'Run `millrace remote rebuild`, which lists the segments again from the bucket.',
+    action: 'Run `millrace remote rebuild` to recover the metadata from the bucket.',
   },
   {
     name: 'MillraceLogDamaged',
@@ -151,7 +154,7 @@ export const alerts: readonly Alert[] = [
       'increase(millrace_damaged_logs_total[10m]) > 0 or (millrace_damaged_logs_total > 0 unless millrace_damaged_logs_total offset 10m)',
     forMinutes: 0,
     summary: 'A log on {{ $labels.instance }} has lost records, because its files were removed or truncated.',
-    action: 'Run `millrace status` to see whether the replica was refilled, and find out what changed its files.',
+    action: 'Run `millrace status` to see whether the replica was rebuilt, and find out what changed its files.',
   },
   {
     name: 'MillraceLeaderLostRecords',
@@ -159,17 +162,16 @@ export const alerts: readonly Alert[] = [
     expression: 'increase(millrace_refused_truncations_total[5m]) > 0',
     forMinutes: 0,
     summary: 'A follower on {{ $labels.instance }} has committed records that its leader has lost.',
-    action:
-      'Stop the leader that the log of this node names, and elect the follower. Do not restart the follower first.',
+    action: 'Stop the leader named in the log of this node, and elect the follower. Do not restart the follower first.',
   },
   {
     name: 'MillraceSchemaTopicRefused',
     severity: 'critical',
     expression: 'millrace_schema_topic_refused > 0',
     forMinutes: 1,
-    summary: 'The schema registry on {{ $labels.instance }} refuses _schemas, which can expire or has lost records.',
+    summary: 'The schema registry on {{ $labels.instance }} rejects _schemas, which can expire or has lost records.',
     action:
-      'Run `millrace status`, or read the log of this node: they say why and what to do. Do not restart the node first.',
+      'Run `millrace status` or check the log of this node for the cause and the fix. Do not restart the node first.',
   },
   {
     name: 'MillraceBackupLate',
@@ -178,8 +180,8 @@ export const alerts: readonly Alert[] = [
     expression:
       'time() - max by (place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))',
     forMinutes: 5,
-    summary: 'The newest backup in {{ $labels.place }} is {{ $value | humanizeDuration }} old.',
-    action: 'Check that `millrace backup create` runs, and read its output: it says why a backup failed.',
+    summary: 'The latest backup in {{ $labels.place }} is {{ $value | humanizeDuration }} old.',
+    action: 'Check that `millrace backup create` is running, and look for errors in its output.',
   },
 ];
 

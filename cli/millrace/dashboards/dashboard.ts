@@ -49,20 +49,17 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       `topk(10, sum by (topic) (${topics('bytesout', 'topic!=""')}))`,
       '{{topic}}',
     ]),
-    panel('Bytes copied from leaders', 'Bps', [
-      rate('kafka_server_brokertopicmetrics_replicationbytesin_total{}'),
-      node,
-    ]),
+    panel('Replication bytes in', 'Bps', [rate('kafka_server_brokertopicmetrics_replicationbytesin_total{}'), node]),
   ],
   Groups: [
     panel(
-      'Lag in time, top 10 groups',
+      'Consumer lag in seconds, top 10 groups',
       's',
       ['topk(10, max by (consumergroup) (kafka_consumergroup_max_lag_seconds{*}))', '{{consumergroup}}'],
       ['topk(10, max by (sharegroup) (kafka_sharegroup_max_lag_seconds{*}))', '{{sharegroup}} (share)'],
     ),
     panel(
-      'Lag in records, top 10 groups',
+      'Consumer lag in records, top 10 groups',
       'short',
       ['topk(10, sum by (consumergroup) (kafka_consumergroup_lag_sum{*}))', '{{consumergroup}}'],
       ['topk(10, sum by (sharegroup) (kafka_sharegroup_lag_sum{*}))', '{{sharegroup}} (share)'],
@@ -79,28 +76,28 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       `sum by (request) (${rate('kafka_network_requestmetrics_requests_total{request!="Fetch",}')})`,
       '{{request}}',
     ]),
-    panel('Errors in answers', 'cps', [
+    panel('Response errors', 'cps', [
       `sum by (request, error) (${rate('kafka_network_requestmetrics_errors_total{error!="NONE",}')})`,
       '{{request}} {{error}}',
     ]),
-    panel('Time of Produce, 99th percentile', 's', latency('Produce')),
+    panel('Produce latency, p99', 's', latency('Produce')),
   ],
   Replicas: [
     panel('Leaders', 'short', [`${replicas}leadercount{}`, node]),
     panel('Under-replicated partitions', 'short', [`${replicas}underreplicatedpartitions{}`, node]),
-    panel('Replicas that fall out of sync', 'cps', [rate(`${replicas}isrshrinks_total{}`), node]),
+    panel('ISR shrinks', 'cps', [rate(`${replicas}isrshrinks_total{}`), node]),
   ],
   Disks: [
-    panel('Disk space in use', 'percentunit', [
+    panel('Disk usage', 'percentunit', [
       '1 - millrace_log_directory_usable_bytes{} / millrace_log_directory_total_bytes{}',
       `${node} {{logDirectory}}`,
     ]),
-    panel('Size with replicas, top 10 topics', 'bytes', [
+    panel('Size including replicas, top 10 topics', 'bytes', [
       'topk(10, sum by (topic) (kafka_log_log_size{}))',
       '{{topic}}',
     ]),
     panel(
-      'Reads from disks and writes to them',
+      'Disk I/O',
       'Bps',
       [rate('kafka_server_kafkaserver_linux_disk_read_bytes{}'), `${node} read`],
       [rate('kafka_server_kafkaserver_linux_disk_write_bytes{}'), `${node} written`],

@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 import { Context } from '../../../../../cli/millrace/context.ts';
 import { makeProgram } from '../../../../../cli/millrace/main.ts';
 
-const root = resolve(import.meta.dirname, '../../../..');
+const root = resolve(import.meta.dirname, '../../../../..');
 const newProgram = (): Command => {
   const silent = () => new Writable({ write: (_chunk, _encoding, done) => done() });
   return makeProgram(new Context({ stdin: Readable.from([]), stdout: silent(), stderr: silent() }));

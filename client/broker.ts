@@ -6,8 +6,8 @@ import {
   type ApiVersionsResponse,
   decodeApiVersionsResponse,
 } from '../engine/protocol/generated/api-versions-response.js';
-import type { TaggedFields } from '../engine/protocol/own-fields.ts';
 import { Reader } from '../engine/protocol/reader.ts';
+import { emptyBytes } from '../engine/protocol/types.ts';
 import { Writer } from '../engine/protocol/writer.ts';
 import type { Address } from './addresses.ts';
 import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts';
@@ -39,11 +39,11 @@ export class KnownBroker {
   static async connect(address: Address, options: ConnectionOptions): Promise<KnownBroker> {
     const connection = await ClientConnection.open(address, options);
     try {
-      const { logIn, forwardedAddress = [] } = options;
+      const { logIn, forwardedAddress = emptyBytes } = options;
       // The broker must know the address before a login fails.
       const early = forwardedAddress.length > 0 ? await askVersions(connection, forwardedAddress) : undefined;
       if (logIn !== undefined) await connection.logIn(logIn);
-      const { apiKeys } = early ?? (await askVersions(connection, []));
+      const { apiKeys } = early ?? (await askVersions(connection));
       return new KnownBroker(connection, new Map(apiKeys.map((range) => [range.apiKey, range])));
     } catch (error) {
       await connection.close();
@@ -77,12 +77,12 @@ export class KnownBroker {
 }
 
 /** A broker that does not know the version asked in answers in version 0, and names the versions that it does know. */
-async function askVersions(connection: ClientConnection, fields: TaggedFields): Promise<ApiVersionsResponse> {
+async function askVersions(connection: ClientConnection, forwardedAddress?: Uint8Array): Promise<ApiVersionsResponse> {
   const newest = apiRow(keys.ApiVersions)!.stableMaxVersion;
-  const first = await askVersionsIn(connection, newest, fields);
+  const first = await askVersionsIn(connection, newest, forwardedAddress);
   if (first.errorCode !== errorCode.UNSUPPORTED_VERSION) return accepted(connection, first);
   const known = first.apiKeys.find(({ apiKey }) => apiKey === keys.ApiVersions)?.maxVersion ?? 0;
-  return accepted(connection, await askVersionsIn(connection, Math.min(known, newest), fields));
+  return accepted(connection, await askVersionsIn(connection, Math.min(known, newest), forwardedAddress));
 }
 
 function accepted(connection: ClientConnection, answer: ApiVersionsResponse): ApiVersionsResponse {
@@ -93,11 +93,11 @@ function accepted(connection: ClientConnection, answer: ApiVersionsResponse): Ap
 async function askVersionsIn(
   connection: ClientConnection,
   version: number,
-  fields: TaggedFields,
+  forwardedAddress: Uint8Array | undefined,
 ): Promise<ApiVersionsResponse> {
   const writer = new Writer();
   const software = { clientSoftwareName: 'millrace', clientSoftwareVersion: manifest.version };
-  encodeApiVersionsRequest(writer, version >= 3 ? { ...software, unknownTaggedFields: fields } : {}, version);
+  encodeApiVersionsRequest(writer, version >= 3 ? { ...software, forwardedAddress } : {}, version);
   const body = await connection.exchange(keys.ApiVersions, version, writer.toBytes());
   const isRefusal = body.length >= 2 && (body[0]! << 8) + body[1]! === errorCode.UNSUPPORTED_VERSION;
   try {

@@ -3,7 +3,6 @@ import { Fifo } from '../engine/base/fifo.ts';
 import type { TlsClient } from '../engine/io/net/tls-client.ts';
 import { apiRow } from '../engine/protocol/api-table.ts';
 import { FrameAssembler } from '../engine/protocol/frame-assembler.ts';
-import type { TaggedFields } from '../engine/protocol/own-fields.ts';
 import { Reader } from '../engine/protocol/reader.ts';
 import { requestHead } from '../engine/protocol/request-head.ts';
 import { Writer } from '../engine/protocol/writer.ts';
@@ -25,7 +24,7 @@ export interface ConnectionOptions {
   /** Absent: the broker asks for no log-in with SASL. */
   readonly logIn?: SaslClients | undefined;
   /** See `ConnectSettings`. */
-  readonly forwardedAddress?: TaggedFields;
+  readonly forwardedAddress?: Uint8Array;
 }
 
 /** Brokers close a connection that was idle for ten minutes. This side does so first: no request meets that moment. */

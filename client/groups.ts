@@ -2,7 +2,6 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { PastRebalance } from '../engine/protocol/group-calls.ts';
-import { historyField } from '../engine/protocol/rebalance-history.ts';
 import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
@@ -105,15 +104,11 @@ async function describeClassicGroup(
  * older Millrace. Throws KafkaError.
  */
 export async function rebalancesOf(client: Client, group: string): Promise<readonly PastRebalance[] | null> {
-  const request = { groups: [group], unknownTaggedFields: historyField.question };
+  const request = { groups: [group], includeRebalances: true as const };
   const answer = await client.call(apiKey.DescribeGroups, request, { coordinatorOf: { group } });
-  const {
-    errorCode: code = errorCode.UNKNOWN_SERVER_ERROR,
-    errorMessage,
-    unknownTaggedFields = [],
-  } = answer.groups[0] ?? {};
+  const { errorCode: code = errorCode.UNKNOWN_SERVER_ERROR, errorMessage, rebalances } = answer.groups[0] ?? {};
   if (code !== errorCode.GROUP_ID_NOT_FOUND) refuseError(code, `group ${group}`, errorMessage);
-  return historyField.read(unknownTaggedFields);
+  return rebalances ?? null;
 }
 
 export async function findCoordinator(client: Client, group: string): Promise<GroupDescription['coordinator']> {

@@ -1,15 +1,13 @@
 /** The load of brokers, by partition and by client. A broker counts it for 15 minutes after it was last asked. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '../engine/protocol/api-table.ts';
-import {
-  type BrokerLoad,
-  type ClientTraffic,
-  type GroupTotals,
-  loadField,
-  loadQuestion,
-  type PartitionTraffic,
-  type ShardLoad,
-  type Traffic,
+import type {
+  BrokerLoad,
+  ClientTraffic,
+  GroupTotals,
+  PartitionTraffic,
+  ShardLoad,
+  Traffic,
 } from '../engine/protocol/load-report.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
@@ -42,10 +40,10 @@ export async function readLoad(
   node: number,
   { withGroups = false, timeoutMs }: { readonly withGroups?: boolean; readonly timeoutMs?: number } = {},
 ): Promise<BrokerLoad | null> {
-  const request = { topics: [], unknownTaggedFields: loadQuestion(withGroups) };
+  const request = { topics: [], describeLoad: { includeGroups: withGroups } };
   const answer = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
   refuseError(answer.errorCode, `the load of broker ${node}`);
-  return loadField.read(answer.unknownTaggedFields);
+  return answer.load ?? null;
 }
 
 /** Reads the load of brokers twice, `overMs` apart. Null for a broker that does not tell it. */

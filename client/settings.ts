@@ -1,5 +1,5 @@
 import type { TlsMaterial } from '../engine/base/tls.ts';
-import type { TaggedFields } from '../engine/protocol/own-fields.ts';
+import { emptyBytes } from '../engine/protocol/types.ts';
 import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 
 export interface ConnectSettings {
@@ -25,7 +25,7 @@ export interface ConnectSettings {
   /** Connections log in with SASL: engine/security/sasl/sasl-clients.ts makes this from a configuration. */
   readonly logIn?: SaslClients | undefined;
   /** The signed address of the caller that a node's gateway connects for: engine/security/forwarded-address.ts. */
-  readonly forwardedAddress?: TaggedFields;
+  readonly forwardedAddress?: Uint8Array;
 }
 
 export type ClientSettings = Required<Omit<ConnectSettings, 'bootstrap' | 'bootstrapControllers' | 'tls' | 'logIn'>>;
@@ -40,5 +40,5 @@ export const defaultSettings: ClientSettings = {
   retryBackoffMaxMs: 1000,
   metadataMaxAgeMs: 300_000,
   maxAnswerBytes: 256 * 1024 * 1024,
-  forwardedAddress: [],
+  forwardedAddress: emptyBytes,
 };

@@ -1,7 +1,7 @@
 /** Each partition of a share group as a queue: what waits, what is locked and by which member, and what came back. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { progressField, type ShareProgress } from '../engine/protocol/share-progress.ts';
+import type { ShareProgress } from '../engine/protocol/share-progress.ts';
 import { byTopic, isError, partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
@@ -70,7 +70,7 @@ async function askLeader(
   places: readonly TopicPartition[],
 ): Promise<(readonly [string, LeaderReport])[]> {
   const topics = [{ topicId, partitions: places.map(({ partition }) => ({ partitionIndex: partition })) }];
-  const request = { groupId, memberId: '', shareSessionEpoch: 0, topics, unknownTaggedFields: progressField.question };
+  const request = { groupId, memberId: '', shareSessionEpoch: 0, topics, describeProgress: true as const };
   const answer = await client.call(apiKey.ShareAcknowledge, request, { node, timeoutMs: leaderTimeoutMs });
   const told = answer.responses.flatMap(({ partitions }) => partitions).filter((each) => each.errorCode === 0);
   if (answer.errorCode !== errorCode.NONE) return [];
@@ -80,10 +80,7 @@ async function askLeader(
     told.map((each) => ({ topic, partition: each.partitionIndex, at: 'latest' })),
   );
   return ends.map((end, index) => {
-    return [
-      partitionName(end),
-      { endOffset: end.offset, progress: progressField.read(told[index]!.unknownTaggedFields) },
-    ];
+    return [partitionName(end), { endOffset: end.offset, progress: told[index]!.progress ?? null }];
   });
 }
 

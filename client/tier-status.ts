@@ -1,16 +1,16 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { type TierStatus, tierField } from '../engine/protocol/tier-report.ts';
+import type { TierStatus } from '../engine/protocol/tier-report.ts';
 import type { Client } from './client.ts';
 import { KafkaError, refuseError } from './errors.ts';
 
 /** Null: the broker has tiered storage off, or is Apache Kafka's. Throws KafkaError and NoAnswer. */
 export async function readTierStatus(client: Client, node: number, timeoutMs?: number): Promise<TierStatus | null> {
-  const request = { topics: [], unknownTaggedFields: tierField.question };
+  const request = { topics: [], describeTierStatus: true as const };
   const answer = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
   const about = `tiered storage of broker ${node}`;
   refuseError(answer.errorCode, about);
-  const status = tierField.read(answer.unknownTaggedFields);
+  const status = answer.tierStatus ?? null;
   if (status === 'silent') throw new KafkaError(errorCode.REQUEST_TIMED_OUT, about, 'its thread does not answer');
   return status;
 }

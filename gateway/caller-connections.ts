@@ -4,7 +4,6 @@ import { KafkaError } from '../client/errors.ts';
 import type { ConnectSettings } from '../client/settings.ts';
 import { digests } from '../engine/io/digests.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import type { TaggedFields } from '../engine/protocol/own-fields.ts';
 import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clients.ts';
 import type { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
@@ -19,7 +18,7 @@ export interface CallerSettings extends CallerListener {
   /** Further SASL listeners, for callers that the first one does not know. */
   readonly otherListeners?: readonly CallerListener[];
   /** Names a caller's address to brokers. Only a node's own gateway can sign that. */
-  readonly forward?: (address: string) => TaggedFields;
+  readonly forward?: (address: string) => Uint8Array;
   /** Set if the cluster has no listener that callers can use: the reason. */
   readonly refusal?: string;
 }

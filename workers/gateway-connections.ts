@@ -4,7 +4,7 @@ import { digests } from '../engine/io/digests.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../engine/metadata/config/resolve.ts';
-import { forwardedAddressField } from '../engine/security/forwarded-address.ts';
+import { signForwardedAddress } from '../engine/security/forwarded-address.ts';
 import { httpListener, listenerValues, protocolOf, usesTls } from '../engine/security/protocols.ts';
 import { nodeClients } from '../engine/security/sasl/node-clients.ts';
 import { textsOf, tlsSettings } from '../engine/security/tls-settings.ts';
@@ -39,7 +39,7 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
     mechanisms: peer.mechanisms,
   }));
   const forward = (address: string) =>
-    forwardedAddressField(digests, { id: config.fixed.nodeId, incarnationId }, address);
+    signForwardedAddress(digests, { id: config.fixed.nodeId, incarnationId }, address);
   return {
     cluster: { ...settings(ofBrokers, false), ...(logIn && { logIn }) },
     callers:

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { ApiRow } from '../protocol/api-table.ts';
+import { privateApiKey } from '../protocol/private-api-keys.ts';
 import { Reader } from '../protocol/reader.ts';
 import { type Authorisation, unchecked } from '../security/checks/authorisation.ts';
 import { type AnswerCodec, type AnswerServices, ApiAnswer, type Respond } from './answer.ts';
@@ -16,6 +17,27 @@ export interface Api<Services> {
   readonly authorise: Authorisation | 'atController';
   /** Called once for each listener thread. */
   readonly handler: HandlerFactory<Services>;
+}
+
+/** An API of Millrace's own, which travels in a request of Kafka's (private-apis/table.ts). */
+export interface PrivateApi<Services, Req = never, Res = never> {
+  readonly name: keyof typeof privateApiKey;
+  /** One sentence for the page of APIs. */
+  readonly about: string;
+  /** The key of the API that carries it, whose handler must be `decoded(…)`. */
+  readonly carrierKey: number;
+  matches(request: Req, version: number): boolean;
+  /** It replaces that of the carrier. */
+  readonly authorise: Authorisation;
+  readonly handle: Handle<Req, Res, Services>;
+}
+
+/** A private API on one listener. */
+interface CarriedApi {
+  readonly key: number;
+  readonly guard: Guard;
+  matches(request: unknown, version: number): boolean;
+  handle(request: unknown, context: Request, respond: Respond<never>): void;
 }
 
 export interface HandlerFactory<Services> {
@@ -61,6 +83,8 @@ export interface ListenerContext<Services> {
   readonly answers: AnswerServices;
   /** Runs the check in the API's row. */
   readonly guard: Guard;
+  /** The private APIs that this API carries. */
+  readonly carried: readonly CarriedApi[];
   /** All APIs that the listener serves, by rising key. */
   readonly apis: readonly ApiRow[];
   handlerOf(key: number): ApiHandler | undefined;
@@ -73,6 +97,7 @@ export function handlersOf<Services>(
   services: Services,
   answers: AnswerServices,
   guarded: GuardServices,
+  privateApis: readonly PrivateApi<Services>[] = [],
 ): ApiHandler[] {
   const handlers = new Map<number, ApiHandler>();
   const apis = table.map(({ key }) => rowOf(key)).sort((a, b) => a.key - b.key);
@@ -81,7 +106,18 @@ export function handlersOf<Services>(
     const lack = lackOfCheck(api);
     assert(lack === null, `API ${api.key} ${lack}`);
     const guard = new Guard(api.authorise === 'atController' ? unchecked : api.authorise.check, guarded);
-    handlers.set(api.key, api.handler(rowOf(api.key), { services, answers, guard, apis, handlerOf }));
+    const carried = privateApis
+      .filter(({ carrierKey }) => carrierKey === api.key)
+      .map(
+        ({ name, authorise, matches, handle }): CarriedApi => ({
+          key: privateApiKey[name],
+          guard: new Guard(authorise.check, guarded),
+          matches,
+          handle: (request, context, respond) => handle(request as never, context, services, respond),
+        }),
+      );
+    assert(carried.length === 0 || api.handler.isGuarded === true, `API ${api.key} cannot carry a private API`);
+    handlers.set(api.key, api.handler(rowOf(api.key), { services, answers, guard, carried, apis, handlerOf }));
   }
   return [...handlers.values()];
 }
@@ -105,7 +141,7 @@ export function decoded<Req, Res, Services>(
   handle: Handle<Req, Res, Services>,
   { overlaps = false } = {},
 ): HandlerFactory<Services> {
-  const make: HandlerFactory<Services> = (api, { services, answers, guard }) => {
+  const make: HandlerFactory<Services> = (api, { services, answers, guard, carried }) => {
     let codecs: { request: AnswerCodec<Req>; response: AnswerCodec<Res> } | undefined;
     let loading: Promise<void> | undefined;
     const load = async (): Promise<void> => {
@@ -130,7 +166,15 @@ export function decoded<Req, Res, Services>(
         const message = request.decode(reader, context.version);
         const answer = new ApiAnswer(context, response, answers, resume);
         const respond: Respond<Res> = (made) => answer.respond(made);
-        guard.pass(message, context, respond, (allowed, told) => handle(allowed, context, services, told));
+        const privateApi = carried.find(({ matches }) => matches(message, context.version));
+        if (privateApi === undefined) {
+          guard.pass(message, context, respond, (allowed, told) => handle(allowed, context, services, told));
+        } else {
+          context.exchange.privateApiKey = privateApi.key;
+          privateApi.guard.pass(message, context, respond, (allowed, told) =>
+            privateApi.handle(allowed, context, told),
+          );
+        }
         return answer.start();
       },
     };

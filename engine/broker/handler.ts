@@ -3,7 +3,7 @@ import type { ApiMessages } from '../protocol/generated/api-messages.d.ts';
 import type { Handle } from './api.ts';
 import type { BrokerServices } from './services.ts';
 
-type MessagesOf<Name extends keyof typeof apiKey> = ApiMessages[(typeof apiKey)[Name]];
+export type MessagesOf<Name extends keyof typeof apiKey> = ApiMessages[(typeof apiKey)[Name]];
 
 /** The handler of the API with this name, which settles the types of its request and its response. */
 export type HandlerOf<Name extends keyof typeof apiKey, Services = BrokerServices> = Handle<

@@ -1,5 +1,6 @@
-import type { PartitionRow } from '../base/brands.ts';
-import type { RestoreStep } from '../protocol/restore-fields.ts';
+import type { NodeId, PartitionRow } from '../base/brands.ts';
+import type { RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
+import type { WakeListCursor } from '../protocol/wake-list.ts';
 
 /** Rare questions to the shard that owns a partition, as plain data, because they may go to another thread. */
 export type PartitionQuestion =
@@ -73,7 +74,7 @@ export interface DeleteRecordsAnswer {
 }
 
 export interface RestoreItem extends PartitionItem {
-  readonly step: RestoreStep;
+  readonly step: RestoreBatchesRequest;
 }
 
 export interface ProducersItem extends PartitionItem {
@@ -112,4 +113,12 @@ export interface AlterLogDirItem {
 
 export interface AlterLogDirAnswer {
   readonly errorCode: number;
+}
+
+/** A request for the wake list of one shard. `wait` completes when `read` would return something new. */
+export interface WakeListQuery {
+  readonly kind: 'calls';
+  readonly step: 'wait' | 'read';
+  readonly follower: NodeId;
+  readonly cursor: WakeListCursor;
 }

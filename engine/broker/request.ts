@@ -24,6 +24,8 @@ export interface ExchangePort {
   overlapsKey: number;
   /** Set by Fetch: the request is from a replica, not from a consumer. */
   isOfReplica: boolean;
+  /** Set if the request belongs to a private API: metrics count it under this key. */
+  privateApiKey?: number | undefined;
   /** Whether the answer may contain parts of files. */
   readonly takesFiles: boolean;
   /** The request came in another broker's Envelope. */

@@ -22,14 +22,13 @@ import type { TokenServices } from './handlers/delegation-tokens.ts';
 import type { LogInServices } from './log-in.ts';
 import type { LongAnswers } from './long-answers.ts';
 import type { LostClients } from './lost-clients.ts';
-import type { PartitionQuestion } from './partition-questions.ts';
+import type { PartitionQuestion, WakeListQuery } from './partition-questions.ts';
 import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
-import type { CallQuestion } from './wake-calls.ts';
 import type { WatchServices } from './watch.ts';
 
 /** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
@@ -80,7 +79,7 @@ export interface BrokerServices {
   /** Asks the owner of a partition a rare question. Undefined: the owner died before it could answer. */
   askPartition(owner: ThreadIndex, question: PartitionQuestion, answered: (answer: unknown) => void): void;
   /** Asks a shard for its calls to followers. Undefined: it died before it could answer. */
-  askCalls(shard: ThreadIndex, question: CallQuestion, answered: (answer: unknown) => void): { cancel(): void };
+  askCalls(shard: ThreadIndex, question: WakeListQuery, answered: (answer: unknown) => void): { cancel(): void };
   /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**

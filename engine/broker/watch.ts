@@ -1,5 +1,5 @@
 import type { BrokerLoad } from '../protocol/load-report.ts';
-import type { TierAnswer } from '../protocol/tier-report.ts';
+import type { TierStatusResponse } from '../protocol/tier-report.ts';
 import type { ReadPosition, Unread } from '../protocol/unread-times.ts';
 import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
@@ -13,7 +13,7 @@ export interface WatchServices {
   /** Asks all shards. */
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void;
   /** Null: tiered storage is off. */
-  tierStatus(answered: (answer: TierAnswer | null) => void): void;
+  tierStatus(answered: (answer: TierStatusResponse | null) => void): void;
   /** For each position what follows it, or an error code. This node must lead the partitions. */
   unreadHere(positions: readonly ReadPosition[], answered: (unread: readonly (Unread | number)[]) => void): void;
 }

@@ -227,7 +227,7 @@ export class Connections implements RequestHandler {
       exchange.weight = 0;
       return false;
     }
-    metrics.countRequest(key, version);
+    metrics.countRequest(exchange.privateApiKey ?? key, version);
     if (key === apiKey.Fetch) metrics.countFetchOf(exchange.isOfReplica, version);
     return true;
   }
@@ -313,10 +313,10 @@ export class Connections implements RequestHandler {
     this.mover?.quiet(connection as ServedConnection);
   }
 
-  sending({ apiKey: key, receivedAtMs, startedAtMs, isOfReplica }: Exchange): void {
+  sending({ apiKey: key, privateApiKey, receivedAtMs, startedAtMs, isOfReplica }: Exchange): void {
     const { metrics } = this.options;
     const totalMs = this.nowTickMs - receivedAtMs;
-    metrics.countTimes(key, totalMs, startedAtMs - receivedAtMs);
+    metrics.countTimes(privateApiKey ?? key, totalMs, startedAtMs - receivedAtMs);
     if (key === apiKey.Fetch) {
       metrics.countTimes(isOfReplica ? fetchFollowerKey : fetchConsumerKey, totalMs, startedAtMs - receivedAtMs);
     }

@@ -3,10 +3,8 @@ import { type TopicId, zeroUuid } from '../base/brands.ts';
 import { restoreKey } from '../base/restore.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
 import { errorCode } from '../protocol/errors.ts';
-import type { CreatableTopic } from '../protocol/generated/create-topics-request.js';
-import { ProtocolError } from '../protocol/protocol-error.ts';
+import type { CreatableTopic, RestoredTopic } from '../protocol/generated/create-topics-request.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import { type RestoredTopic, readRestoredTopic } from '../protocol/restore-fields.ts';
 import { metadataTopicId } from '../protocol/uuid.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { DecisionContext } from './decision.ts';
@@ -18,14 +16,9 @@ const mostProducerId = 2n ** 62n;
 /** Null for an ordinary topic. `topicCount`: how many topics the request has. */
 export function restoredTopic(topic: CreatableTopic, topicCount: number): RestoredTopic | ApiError | null {
   const refuse = (why: string) => apiError(errorCode.INVALID_REQUEST, `The topic cannot be restored: ${why}.`);
-  let restored: RestoredTopic | null;
-  try {
-    restored = readRestoredTopic(topic.unknownTaggedFields);
-  } catch (error) {
-    if (error instanceof ProtocolError) return refuse(error.message);
-    throw error;
-  }
-  if (restored === null) return null;
+  const restored = topic.restoredTopic;
+  if (restored === undefined) return null;
+  if (restored === null) return refuse('its extension is malformed');
   const { leaderEpoch, nextProducerId } = restored;
   // The topics of one request are decided on the same image, so two could get one id.
   if (topicCount > 1) return refuse('the request has other topics too');

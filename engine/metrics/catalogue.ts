@@ -48,7 +48,7 @@ kafka_server_brokertopicmetrics_remotelogmetadatacount | gauge | topic | Segment
 millrace_tier_unlisted_offsets | gauge | topic | Offsets that are neither on disk nor in a segment that __remote_log_metadata lists, in the partitions that this node leads.
 millrace_tier_failing | gauge | work | 1 while a tiered storage operation is failing: copy, delete, read or metadata. Run millrace status for the cause.
 millrace_tier_copy_throttled_seconds_total | counter | | Time that uploads were throttled by remote.log.manager.copy.max.bytes.per.second.
-kafka_network_requestmetrics_requests_total | counter | request, version | Requests begun, by API and version. A Fetch also counts as FetchConsumer or FetchFollower, here and in the times.
+kafka_network_requestmetrics_requests_total | counter | request, version | Requests begun, by API and version. A Fetch also counts as FetchConsumer or FetchFollower, here and in the times. Millrace's private APIs count under their own names, not under the API that carries them.
 kafka_network_requestmetrics_errors_total | counter | request, error | Error codes in responses, including NONE.
 kafka_network_requestmetrics_totaltimems | summary | request | Milliseconds from a request's last byte until its response is handed to the socket. Quantiles cover the last five minutes.
 kafka_network_requestmetrics_requestqueuetimems | summary | request | Milliseconds that a request waits for earlier requests on its connection, for memory or for a request slot.

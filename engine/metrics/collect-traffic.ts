@@ -2,6 +2,7 @@
 
 import { errorName } from '../protocol/errors.ts';
 import { apiRows } from '../protocol/generated/api-rows.js';
+import { privateApiKey } from '../protocol/private-api-keys.ts';
 import {
   type CounterName,
   cellStart,
@@ -157,4 +158,7 @@ function apiName(apiKey: number): string {
   return apiNames.get(apiKey) ?? String(apiKey);
 }
 
-const apiNames = new Map(apiRows.map(({ key, name }) => [key, name]));
+const apiNames = new Map<number, string>([
+  ...apiRows.map(({ key, name }) => [key, name] as const),
+  ...Object.entries(privateApiKey).map(([name, key]) => [key, name] as const),
+]);

@@ -21,6 +21,8 @@ export class Exchange {
   apiKey = -1;
   apiVersion = -1;
   startedAtMs = 0;
+  /** Set if the request belongs to a private API: metrics count it under this key. */
+  privateApiKey: number | undefined = undefined;
   /** Whether this is a Fetch of a replica, not of a consumer. */
   isOfReplica = false;
   /** Set by the dispatcher: requests of this API may start before this one is answered; -1: none. */

@@ -1,4 +1,5 @@
-import { JsonField, type TaggedFields, taggedData } from './own-fields.ts';
+/** The response to DescribeLoad. */
+import * as shape from '../base/json-shapes.ts';
 
 /** Bytes of records that producers sent and consumers fetched. Replication does not count. */
 export interface Traffic {
@@ -51,19 +52,38 @@ export interface BrokerLoad {
   readonly handoffs?: number;
 }
 
-/**
- * The load of a broker, in a tagged field of DescribeLogDirs that only Millrace knows. The request's field has one
- * byte, which tells whether groups are wanted. Other brokers ignore it.
- */
-const tag = 0x4d52;
+const traffic = { bytesIn: shape.number, bytesOut: shape.number };
 
-export function loadQuestion(withGroups: boolean): TaggedFields {
-  return [{ tag, data: Uint8Array.of(Number(withGroups)) }];
-}
+const shardLoadShape = shape.fields<ShardLoad>({
+  sinceMs: shape.number,
+  atMs: shape.number,
+  busyMs: shape.number,
+  requests: shape.number,
+  connections: shape.number,
+  partitions: shape.listOf(
+    shape.fields<PartitionTraffic>({ topic: shape.text, partition: shape.whole(0), ...traffic }),
+  ),
+  clients: shape.listOf(
+    shape.fields<ClientTraffic>({
+      user: shape.text,
+      clientId: shape.text,
+      host: shape.text,
+      requests: shape.number,
+      ...traffic,
+    }),
+  ),
+  groups: shape.listOf(
+    shape.fields<GroupTotals>({
+      group: shape.text,
+      isShare: shape.flag,
+      members: shape.orNull(shape.number),
+      records: shape.number,
+      seconds: shape.orNull(shape.number),
+    }),
+  ),
+});
 
-export function readLoadQuestion(fields: TaggedFields): { readonly withGroups: boolean } | null {
-  const data = taggedData(fields, tag);
-  return data === undefined ? null : { withGroups: data[0] === 1 };
-}
-
-export const loadField = new JsonField<BrokerLoad>(tag);
+export const brokerLoadShape = shape.fields<BrokerLoad>({
+  shards: shape.listOf(shape.orNull(shardLoadShape)),
+  handoffs: shape.optional(shape.number),
+});

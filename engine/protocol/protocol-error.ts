@@ -14,6 +14,8 @@ export type ProtocolErrorReason =
   | 'unexpected-null'
   /** A tagged field that this version does not have, of a wrong size, or out of order. */
   | 'bad-tag'
+  /** An extension whose JSON cannot be parsed, or does not have the declared shape. */
+  | 'bad-json'
   /** A version that the message does not have. */
   | 'unsupported-version'
   /** A field that this version does not have was set to something else than its default, and may not be ignored. */

@@ -43,6 +43,11 @@ export class Reader {
     return this.end - this.position;
   }
 
+  /** How many elements were read so far. */
+  get elementCount(): number {
+    return messageLimits.elements - this.#elementsLeft;
+  }
+
   /** Throws `trailing-bytes` unless everything was read. */
   expectEnd(): void {
     if (this.position !== this.end) this.#fail('trailing-bytes', `${this.end - this.position} bytes are left`);
@@ -153,6 +158,11 @@ export class Reader {
 
   bytes(compact: boolean): Uint8Array {
     return this.#slice(this.#presentLength(compact ? this.uvarint() - 1 : this.int32()));
+  }
+
+  /** Everything up to the end. */
+  rest(): Uint8Array {
+    return this.#slice(this.remaining);
   }
 
   nullableBytes(compact: boolean): Uint8Array | null {

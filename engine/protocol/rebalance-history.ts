@@ -1,8 +1,19 @@
-import type { PastRebalance } from './group-calls.ts';
-import { JsonField } from './own-fields.ts';
+import * as shape from '../base/json-shapes.ts';
+import type { NamedMembers, PastRebalance } from './group-calls.ts';
 
-/**
- * The last rebalances of a group, in a tagged field of DescribeGroups that only Millrace knows. The request asks with
- * an empty field, and the described group has the answer. Other brokers and clients ignore it.
- */
-export const historyField = new JsonField<readonly PastRebalance[]>(0x4d52);
+/** The recent rebalances of a group, oldest first, in an extension of DescribeGroups. */
+export type RebalanceHistory = readonly PastRebalance[];
+
+const membersShape = shape.fields<NamedMembers>({ count: shape.whole(0), names: shape.listOf(shape.text) });
+
+export const rebalanceHistoryShape: shape.Shape<RebalanceHistory> = shape.listOf(
+  shape.fields<PastRebalance>({
+    atMs: shape.number,
+    protocol: shape.oneOf('classic', 'consumer', 'share', 'streams'),
+    epochOrGeneration: shape.number,
+    reason: shape.text,
+    joined: membersShape,
+    left: membersShape,
+    timedOut: membersShape,
+  }),
+);

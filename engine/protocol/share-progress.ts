@@ -1,4 +1,4 @@
-import { JsonField } from './own-fields.ts';
+import * as shape from '../base/json-shapes.ts';
 
 /** What only the leader of a share partition knows: the records that are on their way. */
 export interface ShareProgress {
@@ -21,9 +21,17 @@ export interface ShareProgress {
   readonly deadLetterProblem: string | null;
 }
 
-/**
- * A tagged field of ShareAcknowledge that only Millrace knows. The request asks with an empty field and needs no
- * session; each partition of the response has the answer. Other brokers refuse the request for its empty member id.
- * A partition has no field if no member uses it, so nothing is locked.
- */
-export const progressField = new JsonField<ShareProgress>(0x4d53);
+export const shareProgressShape = shape.fields<ShareProgress>({
+  startOffset: shape.number,
+  endOffset: shape.number,
+  lockedCount: shape.number,
+  waitingCount: shape.number,
+  pausedCount: shape.number,
+  deadLetterCount: shape.number,
+  doneCount: shape.number,
+  deliveries: shape.listOf(shape.number),
+  members: shape.listOf(
+    shape.fields<ShareProgress['members'][number]>({ memberId: shape.text, lockedCount: shape.number }),
+  ),
+  deadLetterProblem: shape.orNull(shape.text),
+});

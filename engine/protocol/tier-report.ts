@@ -1,5 +1,5 @@
 /** What the remote thread tells about itself, for metrics and for `millrace status`. */
-import { JsonField } from './own-fields.ts';
+import * as shape from '../base/json-shapes.ts';
 
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
 
@@ -69,8 +69,33 @@ export interface TierStatus {
   readonly problems: readonly TierProblem[];
 }
 
-/** `silent`: the thread does not answer. */
-export type TierAnswer = TierStatus | 'silent';
+/** The response to DescribeTierStatus. It is `silent` if the remote thread does not respond. */
+export type TierStatusResponse = TierStatus | 'silent';
 
-/** The status travels in a tagged field of DescribeLogDirs that only Millrace knows; the request's field is empty. */
-export const tierField = new JsonField<TierAnswer>(0x4d54);
+const figuresShape = shape.fields<TierFigures>({
+  ...(Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.number])) as Record<
+    keyof TierFigures,
+    shape.Shape<number>
+  >),
+  // Release 0.4.0 does not send it.
+  unlistedOffsets: (value) => shape.number(value ?? 0),
+});
+
+const tierStatusShape = shape.fields<TierStatus>({
+  address: shape.text,
+  prefix: shape.text,
+  layout: shape.oneOf('aiven', 'local'),
+  isLoaded: shape.flag,
+  total: figuresShape,
+  problems: shape.listOf(
+    shape.fields<TierProblem>({
+      work: shape.oneOf(...(Object.keys(tierTroubles) as TierWork[])),
+      reason: shape.text,
+      message: shape.text,
+      sinceMs: shape.number,
+    }),
+  ),
+});
+
+export const tierStatusResponseShape: shape.Shape<TierStatusResponse> = (value) =>
+  value === 'silent' ? value : tierStatusShape(value);

@@ -3,18 +3,20 @@ import type { Checksum } from '../base/codec.ts';
 import { restoreKey } from '../base/restore.ts';
 import { decodeProducerSnapshot } from '../log/producer-snapshot.ts';
 import { errorCode } from '../protocol/errors.ts';
+import type { RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
+import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
 import * as view from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isIntactStoredBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { type RestoreAnswer, type RestoreStep, restoreRefusal } from '../protocol/restore-fields.ts';
+import { restoreError } from '../protocol/restore-error.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
 import { holdStill } from './hold-still.ts';
 import type { Partition } from './partition.ts';
 
-type Done = (answer: RestoreAnswer) => void;
+type Done = (answer: RestoreBatchesResponse) => void;
 
 /** How long an empty log may take to end what it is doing. */
 const holdMs = 1000;
@@ -27,9 +29,9 @@ export function consumerError({ restoreSource }: Partition): number {
 }
 
 /** Answers when the replicas in sync have the whole log, whether this step has added to it or not. */
-export function restoreStep(partition: Partition, step: RestoreStep, done: Done): void {
+export function restoreStep(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const completed = (_tag: number, code: number): void =>
-    done(code === 0 ? answerOf(partition, wait.endOffset) : restoreRefusal(code));
+    done(code === 0 ? answerOf(partition, wait.endOffset) : restoreError(code));
   const wait = new Append(emptyBytes, 0, 0, -1, { written: () => {}, completed }, 0, Math.max(step.timeoutMs, 0));
   wait.origin = 'replication';
   const refusal = refusalOf(partition, step, wait);
@@ -45,7 +47,7 @@ export function restoreStep(partition: Partition, step: RestoreStep, done: Done)
       (isToBegin ? beginningFault(partition, step, checksum) : null) ??
       faultOf(step.batches, isToBegin ? step.beginOffset : log.nextOffset, partition, checksum);
     if (fault !== null) {
-      done(restoreRefusal(errorCode.INVALID_RECORD, `The batches for ${partition.name} are refused: ${fault}.`));
+      done(restoreError(errorCode.INVALID_RECORD, `The batches for ${partition.name} are refused: ${fault}.`));
       return;
     }
     if (isToBegin) {
@@ -58,21 +60,29 @@ export function restoreStep(partition: Partition, step: RestoreStep, done: Done)
   log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }
 
-function answerOf({ leadership, rest }: Partition, endOffset: number): RestoreAnswer {
+function answerOf({ leadership, rest }: Partition, endOffset: number): RestoreBatchesResponse {
   rest.rouse();
   const isBehind = (id: number): boolean => (leadership?.followers.get(id)?.endOffset ?? endOffset) < endOffset;
   return { errorCode: 0, errorMessage: null, endOffset, isReplicated: leadership?.maximalIsr.some(isBehind) !== true };
 }
 
-function refusalOf(partition: Partition, { source, topic }: RestoreStep, wait: Append): RestoreAnswer | null {
+function refusalOf(
+  partition: Partition,
+  { source, topic }: RestoreBatchesRequest,
+  wait: Append,
+): RestoreBatchesResponse | null {
   const code = partition.appendError(wait);
-  if (code !== 0) return restoreRefusal(code);
+  if (code !== 0) return restoreError(code);
   if (source !== '' && source === partition.restoreSource) return null;
   const why = partition.restoreSource === '' ? `has no ${restoreKey}` : 'is being restored from another source';
-  return restoreRefusal(errorCode.POLICY_VIOLATION, `The topic ${topic} ${why}.`);
+  return restoreError(errorCode.POLICY_VIOLATION, `The topic ${topic} ${why}.`);
 }
 
-function beginningFault(partition: Partition, { tiered, beginOffset }: RestoreStep, checksum: Checksum): string | null {
+function beginningFault(
+  partition: Partition,
+  { tiered, beginOffset }: RestoreBatchesRequest,
+  checksum: Checksum,
+): string | null {
   if (tiered === null) return null;
   if (!partition.logConfig.isTiered) return 'the topic has no tiered storage';
   if (tiered.logStartOffset < 0 || tiered.logStartOffset > beginOffset) return 'the log start is out of range';
@@ -85,13 +95,13 @@ function beginningFault(partition: Partition, { tiered, beginOffset }: RestoreSt
 }
 
 /** Followers are told that the leader does not have their offset, and begin there too. */
-function begin(partition: Partition, step: RestoreStep, done: Done): void {
+function begin(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const { log, leaderEpoch } = partition;
   holdStill(partition, partition.host.clock, holdMs, (isStill) => {
     const isSame = partition.leaderEpoch === leaderEpoch && partition.isOnline && partition.log === log;
     if (!isStill || !isSame) {
       if (isStill) partition.release();
-      done(restoreRefusal(errorCode.REQUEST_TIMED_OUT));
+      done(restoreError(errorCode.REQUEST_TIMED_OUT));
       return;
     }
     const localLogStartOffset = step.beginOffset;

@@ -5,11 +5,9 @@
  */
 import type { Digests } from '../base/digests.ts';
 import { addressBytes, plainAddress } from '../base/host-address.ts';
-import { type TaggedFields, taggedData } from '../protocol/own-fields.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 
-const tag = 0x4d46;
 /** The field has an HMAC-SHA-256, and then the text that it signs: the node id, a space and the address. */
 const signatureBytes = 32;
 const maxFieldBytes = 128;
@@ -19,24 +17,21 @@ export interface ForwardingBroker {
   readonly incarnationId?: string;
 }
 
-export function forwardedAddressField(
+export function signForwardedAddress(
   digests: Digests,
   broker: Required<ForwardingBroker>,
   address: string,
-): TaggedFields {
+): Uint8Array {
   const claim = utf8(`${broker.id} ${address}`);
-  const data = Uint8Array.of(...digests.hmac('sha256', utf8(broker.incarnationId), claim), ...claim);
-  return [{ tag, data }];
+  return Uint8Array.of(...digests.hmac('sha256', utf8(broker.incarnationId), claim), ...claim);
 }
 
-/** Undefined if the request names no address; null if none of the brokers has signed it. */
-export function readForwardedAddress(
+/** Returns the address, or null if none of the brokers has signed it. */
+export function verifyForwardedAddress(
   digests: Digests,
   brokers: readonly ForwardingBroker[],
-  fields: TaggedFields,
-): string | null | undefined {
-  const data = taggedData(fields, tag);
-  if (data === undefined) return undefined;
+  data: Uint8Array,
+): string | null {
   if (data.length <= signatureBytes || data.length > maxFieldBytes) return null;
   const claim = data.slice(signatureBytes);
   const [nodeId, address = ''] = decodeUtf8(claim, 0, claim.length).split(' ');

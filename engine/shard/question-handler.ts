@@ -1,7 +1,6 @@
 import type { GroupQuestion } from '../broker/group-questions.ts';
-import type { PartitionQuestion } from '../broker/partition-questions.ts';
+import type { PartitionQuestion, WakeListQuery } from '../broker/partition-questions.ts';
 import type { MarkerQuestion, TransactionQuestion } from '../broker/transaction-questions.ts';
-import type { CallQuestion } from '../broker/wake-calls.ts';
 import type { ShareQuestion } from '../protocol/share-calls.ts';
 import type { BarrierQuestion } from './handoff/handoff-messages.ts';
 import { answerCallQuestion } from './partitions/partition-questions.ts';
@@ -13,7 +12,7 @@ import type { WatchQuestion } from './watch/shard-watch.ts';
 /** The requests that other threads send to a shard. */
 type Question =
   | PartitionQuestion
-  | CallQuestion
+  | WakeListQuery
   | GroupQuestion
   | TransactionQuestion
   | MarkerQuestion

@@ -7,7 +7,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { connect } from '../../client/client.ts';
 import { digests } from '../../engine/io/digests.ts';
-import { forwardedAddressField } from '../../engine/security/forwarded-address.ts';
+import { signForwardedAddress } from '../../engine/security/forwarded-address.ts';
 import { accessSettings } from '../../gateway/access-settings.ts';
 import { CallerClients } from '../../gateway/caller-clients.ts';
 import { logInWith } from '../../gateway/caller-connections.ts';
@@ -169,7 +169,7 @@ test('another broker also applies ACLs to the address of the caller', { skip }, 
 test('a broker disconnects a client that names an address without a valid signature', async () => {
   const settings = { bootstrap: `127.0.0.1:${peoplePort}`, logIn: logInWith('SCRAM-SHA-512', basic('team')) };
   await (await connect(settings)).close();
-  const forwardedAddress = forwardedAddressField(digests, { id: 1, incarnationId: 'a'.repeat(22) }, elsewhere);
+  const forwardedAddress = signForwardedAddress(digests, { id: 1, incarnationId: 'a'.repeat(22) }, elsewhere);
   await assert.rejects(connect({ ...settings, forwardedAddress, callTimeoutMs: 500 }), { name: 'NoAnswer' });
 });
 

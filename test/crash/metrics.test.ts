@@ -4,10 +4,12 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '../../client/client.ts';
 import type { Health } from '../../engine/metrics/health.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { apiKey } from '../../engine/protocol/generated/api-rows.js';
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
+import { privateApiKey } from '../../engine/protocol/private-api-keys.ts';
 import { awaitCoordinator, commitOf, deletion, joining, Listener } from '../support/apache/group-listener.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
@@ -42,6 +44,34 @@ async function untilHealth(port: number, status: number, reasons: readonly strin
     return answer.status === status && answer.body.reasons.join() === reasons.join() && answer.body;
   }, `${status} for the reasons: ${reasons.join()}`);
 }
+
+test('a private API is counted under its own name, and not under its carrier', async (t) => {
+  const { node, port } = await embedded(t);
+  await using client = await connect({ bootstrap: `127.0.0.1:${node.port}` });
+  const to = { node: (await client.admin.nodes())[0]! };
+  const { load } = await client.call(apiKey.DescribeLogDirs, { topics: [], describeLoad: {} }, to);
+  assert.ok(load!.shards.length > 0);
+  await client.call(apiKey.DescribeLogDirs, { topics: [], describeTierStatus: true }, to);
+  await client.call(apiKey.DescribeLogDirs, { topics: [] }, to);
+  await client.call(apiKey.WriteTxnMarkers, { restoreBatches: { topic: 'missing' } }, to);
+  await client.call(apiKey.OffsetForLeaderEpoch, { replicaId: 2, topics: [] }, to);
+  await client.call(apiKey.ListTransactions, { holdCommitsMs: 0 }, to);
+  await client.call(apiKey.ShareAcknowledge, { groupId: 'g', memberId: '', describeProgress: true }, to);
+  await client.call(apiKey.ApiVersions, { clientSoftwareName: 'last', clientSoftwareVersion: '1' }, to);
+  const page = await scrape(port);
+  const requests = 'kafka_network_requestmetrics_';
+  for (const request of [...Object.keys(privateApiKey), 'DescribeLogDirs']) {
+    assert.equal(page.sum(`${requests}requests_total`, { request }), 1, request);
+    assert.equal(page.value(`${requests}totaltimems_count`, { request }), 1, request);
+  }
+  for (const request of ['WriteTxnMarkers', 'OffsetForLeaderEpoch', 'ListTransactions', 'ShareAcknowledge']) {
+    assert.equal(page.sum(`${requests}requests_total`, { request }), 0, request);
+  }
+  assert.equal(
+    page.value(`${requests}errors_total`, { request: 'RestoreBatches', error: 'UNKNOWN_TOPIC_OR_PARTITION' }),
+    1,
+  );
+});
 
 test('after a load the counters are what the clients sent and got, to the last record', async (t) => {
   const { node, port } = await embedded(t);

@@ -24,6 +24,11 @@ export function decodeAll(codec: MessageCodec, bytes: Uint8Array, version: numbe
   return message;
 }
 
+/** The message as its receiver decodes it. */
+export function overTheWire(codec: MessageCodec, message: object, version: number): object {
+  return decodeAll(codec, encodeToBytes(codec, message, version), version);
+}
+
 export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
 }

@@ -3,11 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Api, lackOfCheck } from '../../engine/broker/api.ts';
 import { brokerApis, telemetryApis } from '../../engine/broker/handlers/table.ts';
+import { privateApis } from '../../engine/broker/private-apis/table.ts';
 import { decidedApis } from '../../engine/controller/api-calls.ts';
 import { controllerApis } from '../../engine/controller-access/listener/controller-table.ts';
 import { apiRow } from '../../engine/protocol/api-table.ts';
 import { unchecked } from '../../engine/security/checks/authorisation.ts';
 import { repositoryRoot } from '../source-files.ts';
+import { readSchema } from './output.ts';
 
 export const apisPage = join(repositoryRoot, 'docs/reference/apis.md');
 
@@ -15,10 +17,10 @@ const introduction = [
   '<!-- Written by tools/generate/apis.ts from the tables of APIs. Do not edit. -->',
   '# APIs, versions and permissions',
   '',
-  'These are the requests of the Kafka protocol that a node answers, in the version ranges that it names in ApiVersions.',
+  'These are the APIs of the Kafka protocol that a node serves, with the version ranges that it advertises in ApiVersions.',
   '',
-  "*Needs* lists what Apache Kafka's access control lists must allow a client: an operation on each resource that the",
-  'request names. Without `authorizer.class.name` every client may send every request.',
+  'The column *needs* lists the ACLs that a client must have: an operation on each resource that the request names.',
+  'Without `authorizer.class.name`, every client may send every request.',
   '',
 ];
 
@@ -35,6 +37,9 @@ export function apisWithoutCheck(): string[] {
     else if (api.authorise === 'atController' && !served.has(api.key)) {
       complain(api.key, 'is left to the controller, which does not have it: add it to engine/controller/api-calls.ts');
     }
+  }
+  for (const { name, authorise } of privateApis) {
+    if (authorise.needs.length === 0) found.push(`${name} needs no permission`);
   }
   for (const { key, authorise } of decidedApis) {
     if (authorise.needs.length > 0 && authorise.check === unchecked) {
@@ -55,6 +60,8 @@ export function renderApisPage(): string {
     ...section("Brokers' listeners", brokerRows, 'minVersion', 'maxVersion'),
     ...section("Brokers' listeners, with `millrace.metrics.clients.enable`", telemetryApis, 'minVersion', 'maxVersion'),
     ...section("Controllers' listeners", controllerApis, 'stableMinVersion', 'stableMaxVersion'),
+    ...privateApisSection(),
+    ...extensionsSection([...brokerRows, ...controllerApis]),
   ].join('\n');
 }
 
@@ -72,6 +79,53 @@ function section(
       return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${needsOf(authorise)} |`;
     });
   return [`## ${title}`, '', '| key | API | versions | needs |', '| ---: | --- | --- | --- |', ...rows, ''];
+}
+
+function privateApisSection(): string[] {
+  const rows = privateApis.map(
+    ({ name, carrierKey, authorise, about }) =>
+      `| ${name} | ${apiRow(carrierKey)!.name} | ${needsOf(authorise)} | ${about} |`,
+  );
+  return [
+    "## Millrace's private APIs",
+    '',
+    "Millrace's brokers and commands send these requests in tagged fields of one of Kafka's APIs, the carrier. They are not",
+    "listed in ApiVersions. A private API requires its own permissions instead of the carrier's, and request metrics count",
+    'it under its own name.',
+    '',
+    '| API | carrier | needs | purpose |',
+    '| --- | --- | --- | --- |',
+    ...rows,
+    '',
+  ];
+}
+
+function extensionsSection(table: readonly Row[]): string[] {
+  const rows = readSchema()
+    .messages.filter(({ kind }) => kind === 'request' || kind === 'response')
+    .flatMap(({ name, key, kind, extensions }) =>
+      extensions.map(({ field, tag, privateApi, about }) => {
+        const row =
+          privateApi === null
+            ? table.find((each) => each.key === key)
+            : privateApis.find((each) => each.name === privateApi && each.carrierKey === key);
+        if (row === undefined) throw new Error(`${name}: no table has the API of the extension ${field.name}`);
+        const needs = kind === 'request' ? needsOf(row.authorise) : '';
+        const api = privateApi ?? apiRow(key!)!.name;
+        return `| ${name} | \`${field.name}\` | 0x${tag.toString(16)} | ${api} | ${needs} | ${about} |`;
+      }),
+    );
+  return [
+    "## Millrace's tagged fields",
+    '',
+    'These extensions either carry a private API or add information to one of the requests above. Apache Kafka and its',
+    'clients skip them, as they do any unknown tagged field (KIP-482). Their layouts are in `engine/protocol/schemas`.',
+    '',
+    '| message | field | tag | API | needs | content |',
+    '| --- | --- | --- | --- | --- | --- |',
+    ...rows,
+    '',
+  ];
 }
 
 function needsOf(authorise: Row['authorise']): string {

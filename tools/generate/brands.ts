@@ -34,6 +34,6 @@ const brands: Record<string, Record<string, string>> = {
   int64: { producerId: 'ProducerId' },
 };
 
-export function brandOf(field: Field): string | undefined {
+export function brandOf(field: Pick<Field, 'name' | 'type' | 'struct'>): string | undefined {
   return field.struct ? undefined : brands[field.type]?.[field.name];
 }

@@ -1,5 +1,7 @@
 import { brandOf } from './brands.ts';
 import { banner } from './emit-code.ts';
+import { extensionsOf } from './emit-extensions.ts';
+import { type Extension, type ExtensionField, structsOf } from './extension.ts';
 import type { Model } from './model.ts';
 import type { Field } from './schema.ts';
 import { formatVersions } from './version-range.ts';
@@ -12,11 +14,13 @@ const types: Record<string, string> = {
   int32: 'number',
   uint32: 'number',
   int64: 'bigint',
+  int64Number: 'number',
   float64: 'number',
   string: 'string',
   uuid: 'Uuid',
   bytes: 'Uint8Array',
   records: 'Uint8Array',
+  flag: 'true',
 };
 
 /** The declarations of one message's module. */
@@ -26,8 +30,14 @@ export function emitDeclarations(model: Model): string {
   const names = [message.name, ...message.structs.keys()];
   const interfaces = names.map((name) => {
     const fields = name === message.name ? message.fields : message.structs.get(name)!.fields;
-    return emitInterface(name, fields, model.hasTags, brands);
+    return emitInterface(name, fields, extensionsOf(message, name), model.hasTags, brands);
   });
+  for (const struct of message.extensions.flatMap(({ field }) => structsOf(field))) {
+    if (names.includes(struct.type)) throw new Error(`${message.name}: ${struct.type} is there twice`);
+    names.push(struct.type);
+    const fields = struct.fields.map((field) => `  readonly ${field.name}: ${extensionType(field, brands)};\n`);
+    interfaces.push(`export interface ${struct.type} {\n${fields.join('')}}\n`);
+  }
   const shared = model.hasTags ? 'Init, UnknownTaggedField' : 'Init';
   for (const name of names) {
     if (brands.has(name) || ['Init', 'Reader', 'Writer', 'UnknownTaggedField'].includes(name)) {
@@ -37,6 +47,9 @@ export function emitDeclarations(model: Model): string {
   const { name, key, versions } = message;
   const out = [banner.trimEnd()];
   if (brands.size > 0) out.push(`import type { ${[...brands].sort().join(', ')} } from '../../base/brands.ts';`);
+  for (const { json } of message.extensions) {
+    if (json !== null) out.push(`import type { ${json.type} } from '../${json.file}';`);
+  }
   out.push("import type { Reader } from '../reader.ts';");
   out.push(`import type { ${shared} } from '../types.ts';`);
   out.push("import type { Writer } from '../writer.ts';", '');
@@ -49,10 +62,23 @@ export function emitDeclarations(model: Model): string {
   return out.join('\n');
 }
 
-function emitInterface(name: string, fields: Field[], hasTags: boolean, brands: Set<string>): string {
+function emitInterface(
+  name: string,
+  fields: Field[],
+  extensions: Extension[],
+  hasTags: boolean,
+  brands: Set<string>,
+): string {
   const out = [`export interface ${name} {`];
   for (const field of fields) {
     out.push(`  /** ${describe(field)} */`, `  ${field.name}: ${typeOf(field, brands)};`);
+  }
+  for (const { field, about, json, isLenient } of extensions) {
+    const type = `${json?.type ?? extensionType(field, brands)}${isLenient ? ' | null' : ''}`;
+    out.push(
+      `  /** Millrace only. ${about}${isLenient ? ' Null if it is malformed.' : ''} */`,
+      `  ${field.name}?: ${type};`,
+    );
   }
   if (hasTags) out.push('  unknownTaggedFields: readonly UnknownTaggedField[];');
   out.push('}\n');
@@ -74,4 +100,13 @@ function typeOf(field: Field, brands: Set<string>): string {
   if (one === 'Uuid') brands.add('Uuid');
   const type = field.array ? `${one}[]` : one;
   return field.nullable === null && field.type !== 'records' ? type : `${type} | null`;
+}
+
+function extensionType(field: ExtensionField, brands: Set<string>): string {
+  const struct = field.fields.length > 0;
+  const brand = brandOf({ ...field, struct }) ?? (field.type === 'uuid' ? 'Uuid' : undefined);
+  if (brand !== undefined) brands.add(brand);
+  const one = brand ?? (struct ? field.type : types[field.type]!);
+  if (field.array) return `readonly ${one}[]`;
+  return field.nullable ? `${one} | null` : one;
 }

@@ -1,4 +1,5 @@
-import type { Imports } from './emit-code.ts';
+import { extensionRuntime, extensionsOf } from './emit-extensions.ts';
+import type { Imports } from './imports.ts';
 import { defaultOf, elementBytes, type Model, type StructModel, taggedFields } from './model.ts';
 import type { Field } from './schema.ts';
 import { condition, contains, intersect, type VersionRange } from './version-range.ts';
@@ -36,6 +37,10 @@ function emitStruct(model: Model, struct: StructModel, imports: Imports): string
   const lines = [...body, ...tags];
   if (flexible !== 'true' && flexible !== 'false' && lines.some((line) => /\bf\b/.test(line)))
     out.push(`  const f = ${flexible};`);
+  if (extensionsOf(message, struct.name).length > 0) {
+    const call = `${imports.use(extensionRuntime, 'readExtensions')}(r, m, extensionsOf${struct.name});`;
+    tags.push(`  if (m.unknownTaggedFields.length > 0) ${call}`);
+  }
   out.push(tags.length > 0 ? '  const m = {' : '  return {', ...body, '  };', ...tags);
   if (tags.length > 0) out.push('  return m;');
   out.push('}');

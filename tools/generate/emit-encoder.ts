@@ -1,5 +1,6 @@
-import type { Imports } from './emit-code.ts';
 import { compactFlag, versionCheck } from './emit-decoder.ts';
+import { extensionRuntime, extensionsOf } from './emit-extensions.ts';
+import type { Imports } from './imports.ts';
 import { defaultOf, type Model, type StructModel, taggedFields } from './model.ts';
 import type { Field } from './schema.ts';
 import { condition, intersect, type VersionRange } from './version-range.ts';
@@ -21,6 +22,11 @@ function emitStruct(model: Model, struct: StructModel, compared: Set<string>, im
   const top = struct.name === message.name;
   const flexible = condition(message.flexible, struct.context);
   const body: string[] = [];
+  const given = extensionsOf(message, struct.name).map(({ field }) => `m.${field.name} !== undefined`);
+  if (given.length > 0) {
+    const call = `${imports.use(extensionRuntime, 'withExtensions')}(m, extensionsOf${struct.name})`;
+    body.push(`  if (${given.join(' || ')}) m = ${call};`);
+  }
   for (const field of struct.fields) body.push(...emitField(model, struct, field, compared, imports));
   if (model.hasTags) body.push(...emitTags(struct, flexible, compared, imports));
   const out = [top ? `export function encode${message.name}(w, m, v) {` : `function write${struct.name}(w, m, v) {`];

@@ -1,3 +1,5 @@
+import { type Extension, parseExtension } from './extension.ts';
+import { blocksOf, type Line, parseLine } from './schema-line.ts';
 import { parseVersions, type VersionRange } from './version-range.ts';
 
 /** What engine/protocol/schemas/README.md describes. */
@@ -42,6 +44,8 @@ export interface Message {
   readonly fields: Field[];
   /** Every struct of the message by its name, those that are written in place included. */
   readonly structs: Map<string, Struct>;
+  /** Millrace's own tagged fields. `fields` and `structs` hold only what Apache Kafka has. */
+  readonly extensions: Extension[];
 }
 
 export interface Struct {
@@ -81,42 +85,15 @@ export interface Field {
   readonly default: string | undefined;
 }
 
-interface Line {
-  readonly indent: number;
-  readonly words: string[];
-  readonly default: string | undefined;
-  readonly where: string;
-}
-
 /** Parses one schema file into `schema`. Throws with file and line on anything it does not understand. */
 export function parseSchema(path: string, text: string, schema: Schema): void {
   const source = path.replace(/^.*\//, '').replace(/\.schema$/, '');
   const lines = text.split('\n').flatMap((raw, index) => parseLine(raw, `${path}:${index + 1}`));
   let api: Api | null = null;
-  for (let at = 0; at < lines.length; ) {
-    const head = lines[at]!;
-    let end = at + 1;
-    while (end < lines.length && lines[end]!.indent > 0) end++;
-    const body = lines.slice(at + 1, end);
-    if (head.indent !== 0) throw new Error(`${head.where}: unexpected indent`);
+  for (const [head, body] of blocksOf(lines, 0)) {
     if (head.words[0] === 'api') schema.apis.push((api = parseApi(head, body)));
     else schema.messages.push(parseMessage(head, body, source, api));
-    at = end;
   }
-}
-
-function parseLine(line: string, where: string): Line[] {
-  const raw = line.replace(/(^|\s)#.*$/, '');
-  if (raw.trim() === '') return [];
-  const indent = /^ */.exec(raw)![0].length;
-  if (indent % 2 !== 0 || /\t/.test(raw)) throw new Error(`${where}: indent by two spaces`);
-  const [before, after] = splitDefault(raw.trim());
-  return [{ indent: indent / 2, words: before.split(/\s+/), default: after, where }];
-}
-
-function splitDefault(line: string): [string, string | undefined] {
-  const at = line.indexOf(' = ');
-  return at < 0 ? [line, undefined] : [line.slice(0, at), line.slice(at + 3)];
 }
 
 function parseApi(head: Line, body: Line[]): Api {
@@ -148,13 +125,23 @@ function parseMessage(head: Line, body: Line[], source: string, api: Api | null)
   const versions = parseVersions(words[3]!);
   if (versions === null) throw new Error(`${head.where}: a message needs versions`);
   const structs = new Map<string, Struct>();
-  const addStruct = (struct: Struct, where: string): void => {
-    if (structs.has(struct.name)) throw new Error(`${where}: ${struct.name} is there twice`);
-    structs.set(struct.name, struct);
+  const extensions: Extension[] = [];
+  const name = words[1]!;
+  const fields = parseFields(name, body, 1, { structs, extensions });
+  const message = {
+    kind,
+    source,
+    key,
+    name,
+    versions,
+    flexible: parseVersions(words[5]!),
+    fields,
+    structs,
+    extensions,
   };
-  const parser = new FieldParser(body, addStruct);
-  const fields = parser.fields(1);
-  const message = { kind, source, key, name: words[1]!, versions, flexible: parseVersions(words[5]!), fields, structs };
+  if (extensions.length > 0 && message.flexible === null) {
+    throw new Error(`${head.where}: an extension needs a flexible version`);
+  }
   for (const struct of [{ name: message.name, fields }, ...structs.values()]) {
     for (const field of struct.fields) {
       if (field.struct && !structs.has(field.type)) throw new Error(`${head.where}: no struct ${field.type}`);
@@ -163,32 +150,30 @@ function parseMessage(head: Line, body: Line[], source: string, api: Api | null)
   return message;
 }
 
-class FieldParser {
-  private readonly lines: Line[];
-  private readonly addStruct: (struct: Struct, where: string) => void;
-  private at = 0;
-
-  constructor(lines: Line[], addStruct: (struct: Struct, where: string) => void) {
-    this.lines = lines;
-    this.addStruct = addStruct;
-  }
-
-  fields(indent: number): Field[] {
-    const fields: Field[] = [];
-    while (this.at < this.lines.length && this.lines[this.at]!.indent >= indent) {
-      const line = this.lines[this.at++]!;
-      if (line.indent !== indent) throw new Error(`${line.where}: unexpected indent`);
-      const own = this.fields(indent + 1);
-      if (line.words[0] === 'struct') {
-        this.addStruct({ name: line.words[1]!, fields: own }, line.where);
-        continue;
-      }
+/** Returns the fields of the struct `owner`, and adds the structs and extensions among them to the message. */
+function parseFields(
+  owner: string,
+  lines: readonly Line[],
+  indent: number,
+  message: Pick<Message, 'structs' | 'extensions'>,
+): Field[] {
+  const fields: Field[] = [];
+  const addStruct = (name: string, line: Line, body: readonly Line[]): void => {
+    const struct = { name, fields: parseFields(name, body, indent + 1, message) };
+    if (message.structs.has(name)) throw new Error(`${line.where}: ${name} is there twice`);
+    message.structs.set(name, struct);
+  };
+  for (const [line, body] of blocksOf(lines, indent)) {
+    if (line.words[0] === 'struct') addStruct(line.words[1]!, line, body);
+    else if (line.words[0] === 'extension')
+      message.extensions.push(parseExtension(owner, line, body, message.extensions));
+    else {
       const field = parseField(line);
-      if (own.length > 0) this.addStruct({ name: field.type, fields: own }, line.where);
+      if (body.length > 0) addStruct(field.type, line, body);
       fields.push(field);
     }
-    return fields;
   }
+  return fields;
 }
 
 function parseField(line: Line): Field {

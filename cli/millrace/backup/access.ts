@@ -4,23 +4,22 @@ import type { Client } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { allQuotas } from '../../../client/quotas.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { readScramKeys, wantsScramKeysField } from '../../../engine/protocol/backup-fields.ts';
 import type { AccessPart, UserCredential } from './manifest.ts';
 
 export const noAccess: AccessPart = { acls: null, users: [], quotas: [] };
 
 /** Throws KafkaError. */
 export async function readAccess(client: Client, warn: (text: string) => void): Promise<AccessPart> {
-  const request = { users: null, unknownTaggedFields: wantsScramKeysField };
+  const request = { users: null, includeKeys: true as const };
   const answer = await client.call(apiKey.DescribeUserScramCredentials, request);
   refuseError(answer.errorCode, 'SCRAM users', answer.errorMessage);
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const users: UserCredential[] = [];
   for (const { user: name, credentialInfos } of answer.results) {
-    for (const { mechanism, iterations, unknownTaggedFields } of credentialInfos) {
-      const keys = readScramKeys(unknownTaggedFields);
-      if (keys === null) warn('SCRAM users are left out: this broker does not give out their keys');
-      else {
+    for (const { mechanism, iterations, ...keys } of credentialInfos) {
+      if (keys.salt === undefined || keys.storedKey === undefined || keys.serverKey === undefined) {
+        warn('SCRAM users are left out: this broker does not give out their keys');
+      } else {
         const [salt, storedKey, serverKey] = [base64(keys.salt), base64(keys.storedKey), base64(keys.serverKey)];
         users.push({ name, mechanism, iterations, salt, storedKey, serverKey });
       }

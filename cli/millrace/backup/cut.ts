@@ -15,7 +15,7 @@ import { readRecords } from '../../../client/read-records.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
 import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { commitHoldField, longestCommitHoldMs } from '../../../engine/protocol/backup-fields.ts';
+import { maxCommitHoldMs } from '../../../engine/protocol/private-api-keys.ts';
 import { decodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
@@ -75,7 +75,7 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
   try {
     if (holds) {
       const untilMs = performance.now() + drainMs;
-      for (let ids = await ask(longestCommitHoldMs); ids.length > 0 && performance.now() < untilMs; ) {
+      for (let ids = await ask(maxCommitHoldMs); ids.length > 0 && performance.now() < untilMs; ) {
         await sleep(5);
         ids = await ask();
       }
@@ -153,9 +153,8 @@ function offsetsOf(outcomes: Ends = []): number[] {
 
 /** The transactional ids whose markers are being written. */
 async function committing(client: Client, nodes: readonly number[], holdMs?: number): Promise<string[]> {
-  const unknownTaggedFields = holdMs === undefined ? [] : commitHoldField(holdMs);
-  const request = { stateFilters: ['PrepareCommit'], unknownTaggedFields };
-  const options = (node: number) => ({ node, timeoutMs: longestCommitHoldMs });
+  const request = { stateFilters: ['PrepareCommit'], holdCommitsMs: holdMs };
+  const options = (node: number) => ({ node, timeoutMs: maxCommitHoldMs });
   const answers = await Promise.all(nodes.map((node) => client.call(apiKey.ListTransactions, request, options(node))));
   for (const answer of answers) refuseError(answer.errorCode, 'ListTransactions');
   return answers.flatMap(({ transactionStates }) => transactionStates.map(({ transactionalId }) => transactionalId));

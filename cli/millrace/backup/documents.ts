@@ -4,8 +4,8 @@
  */
 import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { type Shape, ShapeError } from '../../../engine/base/json-shapes.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import { type Shape, ShapeError } from './shapes.ts';
 
 const formatVersion = 1;
 /** Of the JSON of one object. */

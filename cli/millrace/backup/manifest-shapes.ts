@@ -1,8 +1,5 @@
 /** What the objects of a backup may hold. Names that become parts of keys have strict forms. */
 import type { EntityLimits } from '../../../client/quotas.ts';
-import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
-import type { RuleContent } from '../../../engine/security/rule-filter.ts';
-import type * as format from './manifest.ts';
 import {
   fields,
   flag,
@@ -16,7 +13,10 @@ import {
   ruled,
   text,
   whole,
-} from './shapes.ts';
+} from '../../../engine/base/json-shapes.ts';
+import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
+import type { RuleContent } from '../../../engine/security/rule-filter.ts';
+import type * as format from './manifest.ts';
 
 export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;
 

@@ -7,6 +7,8 @@
  *     pins/NAME       backups that restored clusters read
  *     locks/NAME      commands that are at work
  */
+
+import type { Shape } from '../../../engine/base/json-shapes.ts';
 import { listAll, type ObjectStore, readAll, StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '../../../engine/base/segment-store.ts';
 import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
@@ -37,7 +39,6 @@ import {
   partitionsShape,
   pinShape,
 } from './manifest-shapes.ts';
-import type { Shape } from './shapes.ts';
 
 export const folders = {
   backups: 'backups/',

@@ -5,7 +5,6 @@ import { refuseError } from '../../../client/errors.ts';
 import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
 import { describeCredentials } from '../../../client/scram-credentials.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { restoredKeysField } from '../../../engine/protocol/restore-fields.ts';
 import type { RuleContent } from '../../../engine/security/rule-filter.ts';
 import type { AccessPart, UserCredential } from '../backup/manifest.ts';
 
@@ -74,7 +73,7 @@ async function setCredentials(client: Client, users: readonly UserCredential[]):
     // A controller that does not know the field refuses this number, and does not store an empty password.
     iterations: 0,
     salt: bytes(salt),
-    unknownTaggedFields: restoredKeysField({ iterations, storedKey: bytes(storedKey), serverKey: bytes(serverKey) }),
+    restoredKeys: { iterations, storedKey: bytes(storedKey), serverKey: bytes(serverKey) },
   }));
   const { results } = await client.call(apiKey.AlterUserScramCredentials, { upsertions }, { controller: true });
   for (const each of results) refuseError(each.errorCode, `user ${each.user}`, each.errorMessage);

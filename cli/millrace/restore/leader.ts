@@ -5,12 +5,8 @@ import type { CallOptions, Client } from '../../../client/client.ts';
 import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import {
-  type RestoreAnswer,
-  type RestoreStep,
-  readRestoreAnswer,
-  restoreStepField,
-} from '../../../engine/protocol/restore-fields.ts';
+import type { RestoreBatchesRequest } from '../../../engine/protocol/generated/write-txn-markers-request.js';
+import type { RestoreBatchesResponse } from '../../../engine/protocol/generated/write-txn-markers-response.js';
 import { emptyBytes } from '../../../engine/protocol/types.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
@@ -18,7 +14,7 @@ import { CommandError } from '../../kit/command-error.ts';
 export const patienceMs = 120_000;
 const longestPauseMs = 500;
 
-export type StepTarget = Pick<RestoreStep, 'topic' | 'partition' | 'source'>;
+export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;
 
 /** Only asks where the log ends. */
 const question = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
@@ -34,11 +30,10 @@ const passing: ReadonlySet<number> = new Set([
 ]);
 
 /** Other brokers see a request without markers, and do nothing. Throws CommandError for those. */
-export async function sendStep(client: Client, step: StepTarget & Partial<RestoreStep>, to: CallOptions) {
-  const unknownTaggedFields = restoreStepField({ ...question, ...step });
-  const response = await client.call(apiKey.WriteTxnMarkers, { unknownTaggedFields }, { ...to, isRepeatable: true });
-  const answer = readRestoreAnswer(response.unknownTaggedFields);
-  if (answer !== null) return answer;
+export async function sendStep(client: Client, step: StepTarget & Partial<RestoreBatchesRequest>, to: CallOptions) {
+  const restoreBatches = { ...question, ...step };
+  const response = await client.call(apiKey.WriteTxnMarkers, { restoreBatches }, { ...to, isRepeatable: true });
+  if (response.restoreResult !== undefined) return response.restoreResult;
   const broker = to.node === undefined ? `The leader of ${partitionName(step)}` : `Broker ${to.node}`;
   throw new CommandError(`${broker} cannot restore records: it is Apache Kafka, or an older release of Millrace`);
 }
@@ -54,7 +49,10 @@ export async function checkBrokers(client: Client, nodes: readonly number[]): Pr
 }
 
 /** Tries again while the leader changes. A step that was carried out before changes nothing. Throws KafkaError. */
-export function askLeader(client: Client, step: StepTarget & Partial<RestoreStep>): Promise<RestoreAnswer> {
+export function askLeader(
+  client: Client,
+  step: StepTarget & Partial<RestoreBatchesRequest>,
+): Promise<RestoreBatchesResponse> {
   return patiently(async (isAgain) => {
     if (isAgain) await client.admin.topic(step.topic);
     const answer = await sendStep(client, step, { leaderOf: step });

@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { restoreEpochStep } from '../../../engine/base/restore.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
-import type { RestoredTopic } from '../../../engine/protocol/restore-fields.ts';
+import type { RestoredTopic } from '../../../engine/protocol/generated/create-topics-request.js';
 import { CommandError } from '../../kit/command-error.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';

@@ -5,7 +5,6 @@ import { KafkaError, refuseError } from '../../../client/errors.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { restoredTopicField } from '../../../engine/protocol/restore-fields.ts';
 import { patiently } from './leader.ts';
 
 /** More ids than a cluster gives out between two backups. */
@@ -29,8 +28,8 @@ export function firstProducerId(highestInBackup: bigint, nowMs: number): bigint 
 export async function skipProducerIds(client: Client, nextProducerId: bigint): Promise<string | null> {
   const name = `_millrace_restore_${randomUUID()}`;
   const configs = [{ name: restoreKey, value: 'a backup without new topics' }];
-  const unknownTaggedFields = restoredTopicField({ topicId: zeroUuid, leaderEpoch: 0, nextProducerId });
-  const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs, unknownTaggedFields }];
+  const restoredTopic = { topicId: zeroUuid, leaderEpoch: 0, nextProducerId };
+  const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs, restoredTopic }];
   let consequence = 'New producers may get the ids of those that outlived the lost cluster, so restart these';
   try {
     const created = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 30_000 }, { controller: true });

@@ -8,7 +8,6 @@ import { readTierStatus } from '../../../client/tier-status.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import { restoredTopicField } from '../../../engine/protocol/restore-fields.ts';
 import { inPieces } from './access.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers, patiently } from './leader.ts';
@@ -55,11 +54,9 @@ async function defaultReplicationFactor(client: Client): Promise<number> {
 
 async function create(client: Client, topic: PlannedTopic, configs: ReadonlyMap<string, string>, isTrial: boolean) {
   const { name, replicationFactor, partitions, inherited } = topic;
-  const unknownTaggedFields = configs.has(restoreKey) ? restoredTopicField(inherited) : [];
+  const restoredTopic = configs.has(restoreKey) ? inherited : undefined;
   const settings = [...configs].map(([key, value]) => ({ name: key, value }));
-  const topics = [
-    { name, numPartitions: partitions.length, replicationFactor, configs: settings, unknownTaggedFields },
-  ];
+  const topics = [{ name, numPartitions: partitions.length, replicationFactor, configs: settings, restoredTopic }];
   const request = { topics, timeoutMs: requestWaitMs, validateOnly: isTrial };
   const made = (await client.call(apiKey.CreateTopics, request, { controller: true })).topics[0]!;
   refuseError(made.errorCode, `topic ${name}`, made.errorMessage);

@@ -1,6 +1,5 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { DescribedGroup } from '../../protocol/generated/describe-groups-response.js';
-import { historyField } from '../../protocol/rebalance-history.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callByPartition, callGroup } from '../ask-groups.ts';
 import { operationBits } from '../authorized-operations.ts';
@@ -32,7 +31,7 @@ export const handleDescribeGroups: HandlerOf<'DescribeGroups'> = (request, conte
     () => {
       const answers = inOrderOf(groups, described, bytesOf);
       const [only] = answers;
-      if (only === undefined || answers.length > 1 || !historyField.isAsked(request.unknownTaggedFields)) {
+      if (only === undefined || answers.length > 1 || request.includeRebalances !== true) {
         respond({ groups: answers });
       } else addHistory(only, context, services, (group) => respond({ groups: [group] }));
     },
@@ -52,7 +51,7 @@ function addHistory(
     return;
   }
   callGroup(services, context, groupId, { api: 'describeRebalances', groupId }, (_, rebalances) => {
-    added(rebalances === null ? group : { ...group, unknownTaggedFields: historyField.write(rebalances) });
+    added(rebalances === null ? group : { ...group, rebalances });
   });
 }
 

@@ -12,7 +12,7 @@ import {
 import type { ApiVersionsRequest } from '../../protocol/generated/api-versions-request.js';
 import type { ApiVersionsResponse } from '../../protocol/generated/api-versions-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { readForwardedAddress } from '../../security/forwarded-address.ts';
+import { verifyForwardedAddress } from '../../security/forwarded-address.ts';
 import { decoded, type Handle, type HandlerFactory } from '../api.ts';
 import type { Request } from '../request.ts';
 
@@ -49,9 +49,9 @@ export function apiVersions<Services extends { readonly nodeId: NodeId }>(
         return;
       }
       const cluster = clusterOf(services);
-      const fields = request.unknownTaggedFields;
+      const { forwardedAddress } = request;
       const host =
-        digestsOf && fields.length > 0 ? readForwardedAddress(digestsOf(services), cluster.brokers, fields) : undefined;
+        digestsOf && forwardedAddress && verifyForwardedAddress(digestsOf(services), cluster.brokers, forwardedAddress);
       if (host === null) {
         // The gateway's broker may have registered a moment ago. The gateway then connects again.
         context.exchange.abort('no broker has signed the forwarded address');

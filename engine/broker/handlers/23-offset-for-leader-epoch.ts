@@ -1,26 +1,16 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { EpochEndOffset } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { callAnswerField, readCallRequest } from '../../protocol/wake-calls.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { EpochEndAnswer, EpochEndItem } from '../partition-questions.ts';
-import { answerFollower } from '../wake-calls.ts';
-
-const taggedFieldsSince = 4;
 
 /**
  * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the
  * requested one (KIP-101, KIP-320). Epoch and offset are -1 if the log knows none. Partitions are answered in the order
- * of the request, as often as they were named. A follower's request without topics is about sleeping partitions.
+ * of the request, as often as they were named.
  */
 export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
-  if (request.topics.length === 0 && request.replicaId >= 0 && context.version >= taggedFieldsSince) {
-    answerFollower(request.replicaId, readCallRequest(request.unknownTaggedFields), context, services, (answer) =>
-      respond({ topics: [], unknownTaggedFields: callAnswerField(answer) }),
-    );
-    return;
-  }
   const items: OwnerItem<EpochEndItem, EpochEndAnswer>[] = [];
   const topics = request.topics.map(({ topic, partitions: asked }) => {
     const topicRow = services.topics.findByNameString(topic);

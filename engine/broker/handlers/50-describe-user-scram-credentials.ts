@@ -1,9 +1,10 @@
-import { scramKeysField, wantsScramKeys } from '../../protocol/backup-fields.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DescribeUserScramCredentialsRequest } from '../../protocol/generated/describe-user-scram-credentials-request.js';
 import type { DescribeUserScramCredentialsResponse } from '../../protocol/generated/describe-user-scram-credentials-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../../security/acl-codes.ts';
+import { checkedBy, needs } from '../../security/checks/authorisation.ts';
+import { describeCluster } from '../../security/checks/cluster.ts';
 import type { CredentialRecords } from '../../security/sasl/credential-table.ts';
 import { scramMechanisms } from '../../security/sasl/mechanisms.ts';
 import type { Respond } from '../answer.ts';
@@ -11,17 +12,22 @@ import type { Request } from '../request.ts';
 
 type Result = NonNullable<Init<DescribeUserScramCredentialsResponse>['results']>[number];
 
+export const mayDescribeScramCredentials = checkedBy(describeCluster.check, ...describeCluster.needs, {
+  ...needs('ClusterAction', 'Cluster', 'with the extension `includeKeys`'),
+  isInHandler: true,
+});
+
 /**
  * DescribeUserScramCredentials (KIP-554): mechanisms and iterations of the named users, or of all. A backup asks for
  * their keys too, and needs ClusterAction for that: the permission with which nodes read them in the metadata log.
  */
 export function handleDescribeUserScramCredentials(
-  { users, unknownTaggedFields }: DescribeUserScramCredentialsRequest,
+  { users, includeKeys }: DescribeUserScramCredentialsRequest,
   { access }: Request,
   credentials: CredentialRecords,
   respond: Respond<DescribeUserScramCredentialsResponse>,
 ): void {
-  const withKeys = wantsScramKeys(unknownTaggedFields);
+  const withKeys = includeKeys === true;
   if (withKeys && !access.allows('ClusterAction', 'Cluster', clusterName)) {
     respond({ errorCode: errorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: 'The keys need ClusterAction.' });
     return;
@@ -43,9 +49,8 @@ function describe(user: string, isRepeated: boolean, credentials: CredentialReco
   const credentialInfos = scramMechanisms.flatMap(({ number: mechanism }) => {
     const found = credentials.scram(mechanism, user);
     if (found === undefined) return [];
-    return [
-      { mechanism, iterations: found.iterations, ...(withKeys && { unknownTaggedFields: scramKeysField(found) }) },
-    ];
+    const { iterations, salt, storedKey, serverKey } = found;
+    return [{ mechanism, iterations, ...(withKeys && { salt, storedKey, serverKey }) }];
   });
   if (credentialInfos.length > 0) return { user, credentialInfos };
   const errorMessage = `Attempt to describe a user credential that does not exist: ${user}`;

@@ -43,6 +43,7 @@ import {
 } from '../../security/checks/transactions.ts';
 import { type Api, type ApiHandler, decoded, forwarded, handlersOf, withServices } from '../api.ts';
 import type { LogInServices } from '../log-in.ts';
+import { privateApis } from '../private-apis/table.ts';
 import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
 import { produceHandler } from './00-produce.ts';
@@ -77,11 +78,14 @@ import { handleDeleteGroups } from './42-delete-groups.ts';
 import { handleAlterConfigs } from './44-incremental-alter-configs.ts';
 import { handleOffsetDelete } from './47-offset-delete.ts';
 import { handleDescribeClientQuotas } from './48-describe-client-quotas.ts';
-import { handleDescribeUserScramCredentials } from './50-describe-user-scram-credentials.ts';
+import {
+  handleDescribeUserScramCredentials,
+  mayDescribeScramCredentials,
+} from './50-describe-user-scram-credentials.ts';
 import { handleDescribeCluster } from './60-describe-cluster.ts';
 import { handleDescribeProducers } from './61-describe-producers.ts';
 import { handleDescribeTransactions } from './65-describe-transactions.ts';
-import { handleListTransactions } from './66-list-transactions.ts';
+import { listTransactions } from './66-list-transactions.ts';
 import { handleConsumerGroupHeartbeat } from './68-consumer-group-heartbeat.ts';
 import { handleConsumerGroupDescribe } from './69-consumer-group-describe.ts';
 import { handleGetTelemetrySubscriptions } from './71-get-telemetry-subscriptions.ts';
@@ -95,9 +99,8 @@ import { handleStreamsGroupDescribe } from './89-streams-group-describe.ts';
 import { handleStreamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts';
 import { configSources } from './config-sources.ts';
 import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
-import { orRestore } from './restore-field.ts';
 import { shareGroupApis } from './share-group-rows.ts';
-import { orLoad, orTierStatus, orUnreadTimes } from './watch-fields.ts';
+import { withUnreadTimestamps } from './unread-timestamps.ts';
 import { withDirectories } from './with-directories.ts';
 
 const readGroup = needs('Read', 'Group');
@@ -148,7 +151,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.ListOffsets,
     authorise: checkedBy(checkListOffsets, describeTopic),
-    handler: decoded(orUnreadTimes(handleListOffsets)),
+    handler: decoded(withUnreadTimestamps(handleListOffsets)),
   },
   {
     key: apiKey.Metadata,
@@ -239,7 +242,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.WriteTxnMarkers,
     authorise: checkedBy(checkWriteTxnMarkers, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
-    handler: decoded(orRestore(handleWriteTxnMarkers)),
+    handler: decoded(handleWriteTxnMarkers),
   },
   {
     key: apiKey.TxnOffsetCommit,
@@ -254,7 +257,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.ListTransactions,
     authorise: checkedBy(checkListTransactions, describeId),
-    handler: decoded(handleListTransactions),
+    handler: decoded(listTransactions()),
   },
   {
     key: apiKey.OffsetForLeaderEpoch,
@@ -285,7 +288,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.DescribeLogDirs,
     authorise: describeCluster,
-    handler: decoded(orTierStatus(orLoad(withDirectories(handleDescribeLogDirs)))),
+    handler: decoded(withDirectories(handleDescribeLogDirs)),
   },
   {
     key: apiKey.CreateDelegationToken,
@@ -316,7 +319,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.DescribeUserScramCredentials,
-    authorise: describeCluster,
+    authorise: mayDescribeScramCredentials,
     handler: decoded(withServices(({ tokens }) => tokens.credentials, handleDescribeUserScramCredentials)),
   },
   { key: apiKey.AlterUserScramCredentials, authorise: 'atController', handler: toController },
@@ -390,11 +393,12 @@ export function brokerHandlers(services: BrokerServices): ApiHandler[] {
     services,
     {
       fail: (context, error) => services.fail(context, error),
-      responds: ({ api }, part) => services.metrics.countErrorsIn(api.key, part),
+      responds: ({ api, exchange }, part) => services.metrics.countErrorsIn(exchange.privateApiKey ?? api.key, part),
       longAnswers: services.longAnswers,
       throttle: (context) => throttle(services.quotas, context, null, 0),
     },
     { topicName: topicNameIn(services.topics) },
+    privateApis,
   );
 }
 

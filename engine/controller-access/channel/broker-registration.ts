@@ -8,7 +8,7 @@ import { errorCode, errorName } from '../../protocol/errors.ts';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
 import type { BrokerRegistrationResponse } from '../../protocol/generated/broker-registration-response.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
-import { type SilentHost, silentHostsField } from '../../protocol/silent-hosts.ts';
+import type { SilentHost } from '../../protocol/silent-hosts.ts';
 import { ControllerContact } from './controller-contact.ts';
 import { controllerRegistrationRequest } from './controller-registration.ts';
 import type { Ask } from './to-controller.ts';
@@ -307,7 +307,7 @@ export class BrokerRegistration {
       wantShutDown: isLeaving,
       ...(version >= offlineSince ? { offlineLogDirs } : {}),
       ...(version >= cordonedSince ? { cordonedLogDirs: this.#saidCordoned } : {}),
-      ...(silentHosts.length > 0 ? { unknownTaggedFields: silentHostsField(silentHosts) } : {}),
+      ...(silentHosts.length > 0 ? { silentHosts } : {}),
     };
   }
 

@@ -13,7 +13,10 @@ import { apiVersions } from '../../broker/handlers/18-api-versions.ts';
 import { handleDescribeAcls } from '../../broker/handlers/29-describe-acls.ts';
 import { handleDescribeConfigs, mayDescribeConfigs } from '../../broker/handlers/32-describe-configs.ts';
 import { handleSaslAuthenticate } from '../../broker/handlers/36-sasl-authenticate.ts';
-import { handleDescribeUserScramCredentials } from '../../broker/handlers/50-describe-user-scram-credentials.ts';
+import {
+  handleDescribeUserScramCredentials,
+  mayDescribeScramCredentials,
+} from '../../broker/handlers/50-describe-user-scram-credentials.ts';
 import { type ControllerView, handleDescribeControllers } from '../../broker/handlers/60-describe-cluster.ts';
 import { handleDescribeDelegationToken } from '../../broker/handlers/delegation-tokens.ts';
 import type { LogInServices } from '../../broker/log-in.ts';
@@ -35,7 +38,7 @@ import {
 } from '../../quorum/network/raft-server.ts';
 import { changeVotersApi } from '../../quorum/network/voter-changes.ts';
 import { inHandler, needs, nothing } from '../../security/checks/authorisation.ts';
-import { alterCluster, clusterAction, describeCluster, mayDescribeAcls } from '../../security/checks/cluster.ts';
+import { alterCluster, clusterAction, mayDescribeAcls } from '../../security/checks/cluster.ts';
 import { mayDescribeTokens } from '../../security/checks/tokens.ts';
 import { quorumOperation, quorumRefusal } from '../channel/quorum-permission.ts';
 import { envelopeHandler } from './58-envelope.ts';
@@ -110,7 +113,7 @@ export const controllerApis: readonly Api<ControllerServices>[] = [
   },
   {
     key: apiKey.DescribeUserScramCredentials,
-    authorise: describeCluster,
+    authorise: mayDescribeScramCredentials,
     handler: decoded(withServices(({ tokens }) => tokens.credentials, handleDescribeUserScramCredentials)),
   },
   { key: apiKey.Vote, authorise: clusterAction, handler: decoded(fromReplica(serveVote)) },

@@ -8,9 +8,7 @@ import type {
   ScramCredentialUpsertion,
 } from '../../protocol/generated/alter-user-scram-credentials-request.js';
 import type { AlterUserScramCredentialsResponse } from '../../protocol/generated/alter-user-scram-credentials-response.js';
-import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
-import { type RestoredKeys, readRestoredKeys } from '../../protocol/restore-fields.ts';
 import type { Init } from '../../protocol/types.ts';
 import { scramIterations, scramMechanisms } from '../../security/sasl/mechanisms.ts';
 import { scramCredential } from '../../security/sasl/scram-keys.ts';
@@ -56,8 +54,8 @@ function refusal({ image }: DecisionContext, changes: readonly Change[]): ApiErr
     const message = 'Attempt to delete a user credential that does not exist';
     return exists ? noError : apiError(errorCode.RESOURCE_NOT_FOUND, message);
   }
-  const keys = keysOf(change);
-  if (keys === undefined) return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'The restored keys cannot be read');
+  const keys = change.restoredKeys;
+  if (keys === null) return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'The restored keys cannot be read');
   const { iterations } = keys ?? change;
   if (iterations < scramIterations.least) {
     return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'Too few iterations');
@@ -66,20 +64,10 @@ function refusal({ image }: DecisionContext, changes: readonly Change[]): ApiErr
     return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'Too many iterations');
   }
   const { digestBytes } = scramMechanisms.find(({ number }) => number === change.mechanism)!;
-  if (keys !== null && (keys.storedKey.length !== digestBytes || keys.serverKey.length !== digestBytes)) {
+  if (keys !== undefined && (keys.storedKey.length !== digestBytes || keys.serverKey.length !== digestBytes)) {
     return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, `A restored key must have ${digestBytes} bytes`);
   }
   return noError;
-}
-
-/** Null: it has a password instead. Undefined: the field is damaged. */
-function keysOf({ unknownTaggedFields }: ScramCredentialUpsertion): RestoredKeys | null | undefined {
-  try {
-    return readRestoredKeys(unknownTaggedFields);
-  } catch (error) {
-    if (error instanceof ProtocolError) return undefined;
-    throw error;
-  }
 }
 
 function recordOf({ digests }: DecisionContext, change: Change): MetadataRecord {
@@ -90,11 +78,10 @@ function recordOf({ digests }: DecisionContext, change: Change): MetadataRecord 
   const kind = scramMechanisms.find(({ number }) => number === mechanism)!;
   // The salt is a part of the request, whose memory will be reused.
   const credential = scramCredential(digests, kind, { ...change, salt: new Uint8Array(change.salt) });
-  const restored = readRestoredKeys(change.unknownTaggedFields);
   return {
     apiKey: recordKey.userScramCredential,
     version: 0,
-    message: { name, mechanism, ...credential, ...restored },
+    message: { name, mechanism, ...credential, ...change.restoredKeys },
   };
 }
 

@@ -5,7 +5,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { BrokerHeartbeatRequest } from '../../protocol/generated/broker-heartbeat-request.js';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
-import { readSilentHosts } from '../../protocol/silent-hosts.ts';
+import { maxWatchedHosts } from '../../protocol/silent-hosts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker } from '../broker-lifecycle.ts';
 import type { BrokerContact } from '../broker-sessions.ts';
@@ -19,8 +19,8 @@ type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 /** BrokerHeartbeat (KIP-631): the broker says which state it wants, and the controller answers which state it has. */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
-  const silentHosts = readSilentHosts(request.unknownTaggedFields);
-  if (broker === undefined || silentHosts === null) {
+  const { silentHosts = [] } = request;
+  if (broker === undefined || silentHosts === null || silentHosts.length > maxWatchedHosts) {
     const code = broker === undefined ? errorCode.STALE_BROKER_EPOCH : errorCode.INVALID_REQUEST;
     return answer({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
   }

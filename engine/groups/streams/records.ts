@@ -58,9 +58,6 @@ export type StreamsRecord = KindRecord<'streams', ValueByPart>;
 export type StreamsPart = keyof ValueByPart;
 export type ValueOf<Part extends StreamsPart> = ValueByPart[Part] | null;
 
-/** The tagged field of the topology's record that holds its description. Apache Kafka skips it. */
-const descriptionTag = 0x4d44;
-
 export const streamsCodecs: { readonly [Part in StreamsPart]: PartCodec<ValueByPart[Part]> } = {
   groupEpoch: {
     keyType: 17,
@@ -89,14 +86,11 @@ export const streamsCodecs: { readonly [Part in StreamsPart]: PartCodec<ValueByP
     keyType: 23,
     names: 'group',
     encode: (writer, { epoch, subtopologies, description }) => {
-      const unknownTaggedFields = description === null ? [] : [{ tag: descriptionTag, data: description }];
-      encodeStreamsGroupTopologyValue(writer, { epoch, subtopologies, unknownTaggedFields }, 0);
+      encodeStreamsGroupTopologyValue(writer, { epoch, subtopologies, description: description ?? undefined }, 0);
     },
     decode: (reader) => {
-      const { epoch, subtopologies, unknownTaggedFields } = decodeStreamsGroupTopologyValue(reader, 0);
-      const data = unknownTaggedFields.find(({ tag }) => tag === descriptionTag)?.data;
-      // These bytes are kept longer than the batch, so they are copied out of it.
-      return { epoch, subtopologies, description: data === undefined ? null : new Uint8Array(data) };
+      const { epoch, subtopologies, description = null } = decodeStreamsGroupTopologyValue(reader, 0);
+      return { epoch, subtopologies, description };
     },
   },
 };

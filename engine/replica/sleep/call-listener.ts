@@ -9,16 +9,14 @@ import { decodeOffsetForLeaderEpochResponse } from '../../protocol/generated/off
 import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import {
-  type BlankJoin,
-  type CallAnswer,
-  type CallCursor,
-  type CalledPartition,
-  type CallPage,
-  type CallRequest,
-  callRequestField,
+  type EmptyReplicaJoin,
+  type FetchWakeListRequest,
+  type FetchWakeListResponse,
   noCursor,
-  readCallAnswer,
-} from '../../protocol/wake-calls.ts';
+  type WakeListCursor,
+  type WakeListPage,
+  type WakeListPartition,
+} from '../../protocol/wake-list.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { type FetcherSettings, failureDelayMs, type LeaderConnection } from '../fetcher.ts';
 
@@ -35,9 +33,9 @@ export interface CallListenerOptions {
   /** The state has become `listening` or `unserved`. */
   found(): void;
   /** The partition has to be fetched. */
-  called(name: CalledPartition): void;
+  called(name: WakeListPartition): void;
   /** The partition has to be fetched to join the ISR. */
-  refused(name: CalledPartition): void;
+  refused(name: WakeListPartition): void;
 }
 
 const version = 4;
@@ -57,7 +55,7 @@ export class CallListener {
   private readonly options: CallListenerOptions;
   /** The partitions that are called, with the leader's shard that calls them. */
   private readonly wanted = new Map<string, number>();
-  private cursors: CallCursor[] = [];
+  private cursors: WakeListCursor[] = [];
   /** Grows when the listener begins again; answers to earlier requests are ignored. */
   private round = 0;
   private failures = 0;
@@ -71,7 +69,7 @@ export class CallListener {
     return this.wanted.size > 0;
   }
 
-  isCalled(name: CalledPartition): boolean {
+  isCalled(name: WakeListPartition): boolean {
     return this.wanted.has(partitionKey(name.topicId, name.partition));
   }
 
@@ -101,11 +99,11 @@ export class CallListener {
   }
 
   /** Asks the leader to add empty replicas to their ISRs. This request also ends the long poll before it. */
-  join(joins: readonly BlankJoin[]): void {
+  join(joins: readonly EmptyReplicaJoin[]): void {
     assert(this.state === 'listening', 'sleep: only a listening follower may ask to join');
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (answer) => {
       if (answer === 'unserved') this.failed();
-      else for (const name of answer.refused) this.options.refused(name);
+      else for (const name of answer.rejectedJoins) this.options.refused(name);
     });
   }
 
@@ -126,26 +124,32 @@ export class CallListener {
     });
   }
 
-  private take({ shard, edition, position, calls }: CallPage): void {
+  private take({ shard, generation, position, entries }: WakeListPage): void {
     const { wanted, cursors } = this;
     while (cursors.length <= shard) cursors.push(noCursor);
-    if (cursors[shard]!.edition !== edition) {
+    if (cursors[shard]!.generation !== generation) {
       for (const [key, caller] of wanted) if (caller === shard) wanted.delete(key);
     }
-    cursors[shard] = { edition, position };
-    for (const call of calls) {
-      if (call.isWanted) wanted.set(partitionKey(call.topicId, call.partition), shard);
-      else wanted.delete(partitionKey(call.topicId, call.partition));
+    cursors[shard] = { generation, position };
+    for (const entry of entries) {
+      if (entry.isAwake) wanted.set(partitionKey(entry.topicId, entry.partition), shard);
+      else wanted.delete(partitionKey(entry.topicId, entry.partition));
     }
-    for (const call of calls) if (call.isWanted && this.isCalled(call)) this.options.called(call);
+    for (const entry of entries) if (entry.isAwake && this.isCalled(entry)) this.options.called(entry);
   }
 
-  private send(request: CallRequest | null, answered: (answer: CallAnswer | 'unserved') => void): void {
+  private send(
+    request: FetchWakeListRequest | null,
+    answered: (answer: FetchWakeListResponse | 'unserved') => void,
+  ): void {
     const { nodeId, connection, settings } = this.options;
     const { round } = this;
     const writer = new Writer();
-    const unknownTaggedFields = request === null ? [] : callRequestField(request);
-    encodeOffsetForLeaderEpochRequest(writer, { replicaId: nodeId, topics: [], unknownTaggedFields }, version);
+    encodeOffsetForLeaderEpochRequest(
+      writer,
+      { replicaId: nodeId, topics: [], fetchWakeList: request ?? undefined },
+      version,
+    );
     const timeoutMs = Math.max(settings().timeoutMs, (request?.maxWaitMs ?? 0) + 1000);
     connection.send(apiKey.OffsetForLeaderEpoch, version, writer.toBytes(), timeoutMs, (body) => {
       if (round !== this.round) return;
@@ -170,7 +174,6 @@ export class CallListener {
   }
 }
 
-function answerIn(body: Uint8Array): CallAnswer | 'unserved' {
-  const { unknownTaggedFields } = decodeOffsetForLeaderEpochResponse(new Reader(body), version);
-  return readCallAnswer(unknownTaggedFields) ?? 'unserved';
+function answerIn(body: Uint8Array): FetchWakeListResponse | 'unserved' {
+  return decodeOffsetForLeaderEpochResponse(new Reader(body), version).wakeList ?? 'unserved';
 }

@@ -1,8 +1,8 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
-import type { Call, CallCursor, CalledPartition, CallPage } from '../../protocol/wake-calls.ts';
+import type { WakeListCursor, WakeListEntry, WakeListPage, WakeListPartition } from '../../protocol/wake-list.ts';
 
-interface Entry extends Call {
+interface Entry extends WakeListEntry {
   readonly row: PartitionRow;
   readonly replicas: readonly NodeId[];
 }
@@ -15,30 +15,30 @@ interface Waiter {
 /**
  * The partitions of a shard whose leader wants its followers to fetch, as a log of changes. A partition is either
  * called or not. Invariants:
- * - Replaying the entries of an edition gives exactly the called partitions, so a follower that has read to the end
+ * - Replaying the entries of a generation gives exactly the called partitions, so a follower that has read to the end
  *   misses no call, whenever it fell asleep.
- * - Entries are only appended within an edition. When the list is compacted, the edition changes and followers read it
+ * - Entries are only appended within a generation. When the list is compacted, the generation changes and followers read it
  *   from the start.
  */
 export class Calls {
   private readonly shard: number;
   private readonly wanted = new Map<PartitionRow, Entry>();
   private entries: Entry[] = [];
-  private edition: number;
+  private generation: number;
   private readonly waiters = new Set<Waiter>();
 
-  /** `firstEdition` is positive, and differs from those of a thread that this one replaces. */
-  constructor(shard: number, firstEdition: number) {
+  /** `firstGeneration` is positive, and differs from those of a thread that this one replaces. */
+  constructor(shard: number, firstGeneration: number) {
     this.shard = shard;
-    this.edition = firstEdition;
+    this.generation = firstGeneration;
   }
 
   /** Calls these replicas, and no others. */
-  call(row: PartitionRow, { topicId, partition }: CalledPartition, replicas: readonly NodeId[]): void {
+  call(row: PartitionRow, { topicId, partition }: WakeListPartition, replicas: readonly NodeId[]): void {
     const known = this.wanted.get(row)?.replicas;
     if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
     this.dismiss(row);
-    const entry = { row, topicId, partition, replicas, isWanted: true };
+    const entry = { row, topicId, partition, replicas, isAwake: true };
     this.wanted.set(row, entry);
     this.entries.push(entry);
     for (const waiter of [...this.waiters]) {
@@ -51,14 +51,14 @@ export class Calls {
     const known = this.wanted.get(row);
     if (known === undefined) return;
     this.wanted.delete(row);
-    this.entries.push({ ...known, isWanted: false });
-    if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedCalls) this.beginEdition();
+    this.entries.push({ ...known, isAwake: false });
+    if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedCalls) this.beginGeneration();
   }
 
   /** Followers forget this shard's calls and read them again. */
-  private beginEdition(): void {
+  private beginGeneration(): void {
     this.entries = [...this.wanted.values()];
-    this.edition = (this.edition % 0x7fffffff) + 1;
+    this.generation = (this.generation % 0x7fffffff) + 1;
   }
 
   /**
@@ -68,13 +68,13 @@ export class Calls {
    */
   release(rows: ReadonlySet<PartitionRow>): void {
     for (const row of rows) this.wanted.delete(row);
-    if (this.entries.some(({ row }) => rows.has(row))) this.beginEdition();
+    if (this.entries.some(({ row }) => rows.has(row))) this.beginGeneration();
     for (const waiter of [...this.waiters]) if (this.waiters.delete(waiter)) waiter.moved();
   }
 
   /** Calls `moved` once, when the follower has something to read, which may be at once. The result ends the wait. */
-  wait(follower: NodeId, cursor: CallCursor, moved: () => void): (() => void) | undefined {
-    if (cursor.edition !== this.edition || cursor.position !== this.entries.length) {
+  wait(follower: NodeId, cursor: WakeListCursor, moved: () => void): (() => void) | undefined {
+    if (cursor.generation !== this.generation || cursor.position !== this.entries.length) {
       moved();
       return undefined;
     }
@@ -83,13 +83,13 @@ export class Calls {
     return () => this.waiters.delete(waiter);
   }
 
-  read(follower: NodeId, cursor: CallCursor): CallPage {
-    const { shard, edition, entries } = this;
-    const from = cursor.edition === edition ? Math.min(Math.max(cursor.position, 0), entries.length) : 0;
+  read(follower: NodeId, cursor: WakeListCursor): WakeListPage {
+    const { shard, generation, entries } = this;
+    const from = cursor.generation === generation ? Math.min(Math.max(cursor.position, 0), entries.length) : 0;
     const some = entries.slice(from, from + sleepLimits.callsPerPage);
-    const calls = some
+    const changes = some
       .filter(({ replicas }) => replicas.includes(follower))
-      .map(({ topicId, partition, isWanted }) => ({ topicId, partition, isWanted }));
-    return { shard, edition, position: from + some.length, calls };
+      .map(({ topicId, partition, isAwake }) => ({ topicId, partition, isAwake }));
+    return { shard, generation, position: from + some.length, entries: changes };
   }
 }

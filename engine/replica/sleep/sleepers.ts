@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
-import type { CallCursor } from '../../protocol/wake-calls.ts';
+import type { WakeListCursor } from '../../protocol/wake-list.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { InheritedState } from '../partition-replication.ts';
@@ -114,7 +114,7 @@ export class Sleepers implements RestKeeper {
   }
 
   /** A follower waits for calls: see `Calls.wait`. */
-  wait(follower: NodeId, cursor: CallCursor, moved: () => void): (() => void) | undefined {
+  wait(follower: NodeId, cursor: WakeListCursor, moved: () => void): (() => void) | undefined {
     if (this.host.replication.brokers.isAlive(follower)) this.heardMs.set(follower, this.host.clock.monotonicMs());
     return this.calls.wait(follower, cursor, moved);
   }

@@ -1,7 +1,7 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
-import type { BlankJoin, CalledPartition } from '../../protocol/wake-calls.ts';
+import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-list.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
@@ -137,7 +137,7 @@ export class SleepingFollowers {
     return listener.hasCalls && listener.isCalled(this.nameOf(row));
   }
 
-  private nameOf(row: PartitionRow): CalledPartition {
+  private nameOf(row: PartitionRow): WakeListPartition {
     const { topics, partitions } = this.replicas.metadata;
     return { topicId: topics.idOf(partitions.topicRow(row)), partition: partitions.partition(row) };
   }
@@ -175,7 +175,7 @@ export class SleepingFollowers {
     return listener;
   }
 
-  private rowOf({ topicId, partition }: CalledPartition): PartitionRow {
+  private rowOf({ topicId, partition }: WakeListPartition): PartitionRow {
     const { topics } = this.replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);
     return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
@@ -236,7 +236,7 @@ export class SleepingFollowers {
 
   private askToJoin(rows: readonly PartitionRow[]): void {
     const { partitions } = this.replicas.metadata;
-    const joins = new Map<CallListener, BlankJoin[]>();
+    const joins = new Map<CallListener, EmptyReplicaJoin[]>();
     for (const row of rows) {
       const listener = this.isOwn(row) && !partitions.isInSync(row, this.nodeId) ? this.listenerFor(row) : undefined;
       if (listener === undefined) this.joining.remove(row);

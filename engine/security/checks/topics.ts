@@ -14,7 +14,6 @@ import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-r
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import type { OffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
 import type { OffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
-import { hasRestoreField } from '../../protocol/restore-fields.ts';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
@@ -93,10 +92,10 @@ const metadataTopic = '__cluster_metadata';
 export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse> = (request, { access, version }) => {
   const mayCreateAll = access.allows('Create', 'Cluster', clusterName, 'ifAllowed');
   const reasons = new Map<string, string>();
-  for (const { name, configs, unknownTaggedFields } of request.topics) {
+  for (const { name, configs, restoredTopic } of request.topics) {
     if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name))) reasons.set(name, inWords);
     else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterRefusal);
-    else if (hasRestoreField(unknownTaggedFields) && !access.allows('Alter', 'Cluster', clusterName)) {
+    else if (restoredTopic !== undefined && !access.allows('Alter', 'Cluster', clusterName)) {
       reasons.set(name, 'A restore needs Alter on the cluster.');
     }
   }

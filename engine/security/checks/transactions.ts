@@ -19,8 +19,8 @@ import type { TxnOffsetCommitRequest } from '../../protocol/generated/txn-offset
 import type { TxnOffsetCommitResponse } from '../../protocol/generated/txn-offset-commit-response.js';
 import type { WriteTxnMarkersRequest } from '../../protocol/generated/write-txn-markers-request.js';
 import type { WriteTxnMarkersResponse } from '../../protocol/generated/write-txn-markers-response.js';
-import { hasRestoreField, restoreAnswerField, restoreRefusal } from '../../protocol/restore-fields.ts';
 import type { Init } from '../../protocol/types.ts';
+import type { Access } from '../access.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, divide, eachTopic, inOrder } from './check.ts';
 import { committedName, refuseCommit } from './groups.ts';
@@ -99,14 +99,15 @@ export const checkTxnOffsetCommit: typeof checkCommittedTopics = (request, conte
 };
 
 /** Coordinators send markers, and so do tools that abort hanging transactions. */
-export const checkWriteTxnMarkers: Check<WriteTxnMarkersRequest, WriteTxnMarkersResponse> = (request, { access }) => {
-  const isAllowed =
+export function mayWriteMarkers(access: Access): boolean {
+  return (
     access.allows('Alter', 'Cluster', clusterName, 'ifAllowed') ||
-    access.allows('ClusterAction', 'Cluster', clusterName);
-  if (isAllowed) return { request };
-  if (request.markers.length === 0 && hasRestoreField(request.unknownTaggedFields)) {
-    return { answer: { unknownTaggedFields: restoreAnswerField(restoreRefusal(clusterRefused)) } };
-  }
+    access.allows('ClusterAction', 'Cluster', clusterName)
+  );
+}
+
+export const checkWriteTxnMarkers: Check<WriteTxnMarkersRequest, WriteTxnMarkersResponse> = (request, { access }) => {
+  if (mayWriteMarkers(access)) return { request };
   const markers = request.markers.map(({ producerId, topics }) => ({
     producerId,
     topics: topics.map(({ name, partitionIndexes }) => ({

@@ -15,11 +15,11 @@ import type {
   PartitionQuestion,
   ProducersAnswer,
   ProducersItem,
+  WakeListQuery,
 } from '../../broker/partition-questions.ts';
-import type { CallQuestion } from '../../broker/wake-calls.ts';
 import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { restoreRefusal } from '../../protocol/restore-fields.ts';
+import { restoreError } from '../../protocol/restore-error.ts';
 import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
 import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -50,7 +50,7 @@ export function answerPartitionQuestion(
       forEach(replicas, question.items, failedDelete, answer, deleteRecords);
       break;
     case 'restore':
-      forEach(replicas, question.items, restoreRefusal, answer, (partition, { step }, done) =>
+      forEach(replicas, question.items, restoreError, answer, (partition, { step }, done) =>
         restoreStep(partition, step, done),
       );
       break;
@@ -84,7 +84,7 @@ export function answerPartitionQuestion(
 /** The result cancels a wait. */
 export function answerCallQuestion(
   { sleepers }: ShardReplicas,
-  { step, follower, cursor }: CallQuestion,
+  { step, follower, cursor }: WakeListQuery,
   answer: (answer: unknown) => void,
   sharedMs: () => number,
 ): (() => void) | undefined {

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/sealed-segments.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
-import type { TierAnswer } from '../../protocol/tier-report.ts';
+import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { Link, LinkReply } from '../../remote/link.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
@@ -88,9 +88,9 @@ export class ShardTier {
     this.link.close();
   }
 
-  status(answered: (answer: TierAnswer) => void): void {
+  status(answered: (answer: TierStatusResponse) => void): void {
     let isAnswered = false;
-    const answer = (status: TierAnswer): void => {
+    const answer = (status: TierStatusResponse): void => {
       late.cancel();
       if (!isAnswered) answered(status);
       isAnswered = true;

@@ -6,7 +6,7 @@ import { apiKey } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { encodeListOffsetsRequest, type ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import { decodeListOffsetsResponse, type ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
-import { numbersField, type ReadPosition, readNumbersField, unreadTime } from '../../protocol/unread-times.ts';
+import { type ReadPosition, unreadTime } from '../../protocol/unread-times.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 import type { UnreadAnswer } from './local-unread.ts';
 
@@ -35,16 +35,18 @@ export function askLeader(
     partitions: [...partitions].map(([partitionIndex, indexes]) => ({
       partitionIndex,
       timestamp: BigInt(lookupTimestamp.latest),
-      unknownTaggedFields: numbersField(indexes.map((index) => positions[index]!.offset)),
+      unreadOffsets: indexes.map((index) => BigInt(positions[index]!.offset)),
     })),
   }));
   calls.call(node, codecs, { replicaId: readerId.consumer, topics }, (response) => {
     const answers: UnreadAnswer[] = positions.map(() => errorCode.NETWORK_EXCEPTION);
     for (const { name, partitions } of response?.topics ?? []) {
-      for (const { partitionIndex, errorCode: code, offset, unknownTaggedFields } of partitions) {
-        const times = readNumbersField(unknownTaggedFields);
+      for (const { partitionIndex, errorCode: code, offset, unreadTimestamps } of partitions) {
         for (const [at, index] of (asked.get(name)?.get(partitionIndex) ?? []).entries()) {
-          answers[index] = code || { endOffset: Number(offset), timestampMs: times[at] ?? unreadTime.unknown };
+          answers[index] = code || {
+            endOffset: Number(offset),
+            timestampMs: Number(unreadTimestamps?.[at] ?? unreadTime.unknown),
+          };
         }
       }
     }

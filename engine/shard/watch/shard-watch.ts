@@ -10,7 +10,7 @@ import type { ClusterView } from '../../metadata/delta.ts';
 import { scalarCell } from '../../metrics/cell-layout.ts';
 import { totalsOf, wholeGroups } from '../../metrics/lag.ts';
 import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
-import type { TierAnswer } from '../../protocol/tier-report.ts';
+import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
@@ -95,7 +95,7 @@ export class ShardWatch implements WatchServices {
     }
   }
 
-  tierStatus(answered: (answer: TierAnswer | null) => void): void {
+  tierStatus(answered: (answer: TierStatusResponse | null) => void): void {
     if (this.shard.tier === undefined) answered(null);
     else this.shard.tier.status(answered);
   }

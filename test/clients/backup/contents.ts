@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { commitHoldField, wantsScramKeysField } from '#engine/protocol/backup-fields.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
@@ -107,12 +106,13 @@ test('keys of users and the hold on commits need ClusterAction, and the document
   const logIn = ownLogIn('PLAIN', { username: 'alice', password: 'alice-secret' });
   await using alice = await connect({ bootstrap: node.bootstrap, logIn });
   const plain = await alice.call(apiKey.DescribeUserScramCredentials, { users: null });
-  assert.deepEqual(plain.results[0]!.credentialInfos[0]!.unknownTaggedFields, []);
+  const { mechanism: _, iterations: __, ...secrets } = plain.results[0]!.credentialInfos[0]!;
+  assert.deepEqual(secrets, { unknownTaggedFields: [] });
   const keys = await alice.call(apiKey.DescribeUserScramCredentials, {
     users: null,
-    unknownTaggedFields: wantsScramKeysField,
+    includeKeys: true,
   });
-  const hold = await alice.call(apiKey.ListTransactions, { unknownTaggedFields: commitHoldField(1000) });
+  const hold = await alice.call(apiKey.ListTransactions, { holdCommitsMs: 1000 });
   const refused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
   assert.deepEqual([keys.errorCode, keys.results, hold.errorCode], [refused, [], refused]);
   await assert.rejects(new Backups(alice, null).create(), /SCRAM users: CLUSTER_AUTHORIZATION_FAILED/);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { numbersField, readNumbersField, unreadTime } from '#engine/protocol/unread-times.ts';
+import { unreadTime } from '#engine/protocol/unread-times.ts';
 import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
 import { loadRates, readLoad } from '../../../client/load.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
@@ -88,11 +88,11 @@ test('a leader answers offsets that are out of range, and partitions that it lac
   const asked = [0, 2, 77].map((partitionIndex) => ({
     partitionIndex,
     timestamp: -1n,
-    unknownTaggedFields: numbersField([-5, 3, 2 ** 62]),
+    unreadOffsets: [-5n, 3n, 2n ** 62n],
   }));
   const answer = await client.call(apiKey.ListOffsets, { topics: [{ name: topic, partitions: asked }] }, { node: 1 });
   assert.deepEqual(
-    answer.topics[0].partitions.map((one) => [one.errorCode, one.offset, readNumbersField(one.unknownTaggedFields)]),
+    answer.topics[0].partitions.map((one) => [one.errorCode, one.offset, (one.unreadTimestamps ?? []).map(Number)]),
     [
       [0, 10n, [timeOf(0), timeOf(3), unreadTime.none]],
       [errorCode.NOT_LEADER_OR_FOLLOWER, -1n, []],

@@ -9,7 +9,7 @@ import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import type { ShareAcknowledgeResponse } from '#engine/protocol/generated/share-acknowledge-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
-import { progressField, type ShareProgress } from '#engine/protocol/share-progress.ts';
+import type { ShareProgress } from '#engine/protocol/share-progress.ts';
 import { type StateSummary, shareStateTopic } from '#engine/protocol/share-state.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import type { Partition } from '#engine/replica/partition.ts';
@@ -192,9 +192,9 @@ export class ShareWorld {
 
   async progress(): Promise<ShareProgress | null> {
     const topics = [{ topicId: queue.id, partitions: [{ partitionIndex: 0 }] }];
-    const request = { groupId, memberId: '', topics, unknownTaggedFields: progressField.question };
+    const request = { groupId, memberId: '', topics, describeProgress: true };
     const { responses } = await this.call<ShareAcknowledgeResponse>(apiKey.ShareAcknowledge, 2, request);
-    return progressField.read(responses[0]!.partitions[0]!.unknownTaggedFields);
+    return responses[0]!.partitions[0]!.progress ?? null;
   }
 
   /** Lets time pass, and takes the answers that come of it. */

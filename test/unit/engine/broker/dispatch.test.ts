@@ -108,6 +108,7 @@ function decodedRow(api: ApiRow, handle: Handle<object, object, null>, answers: 
     services: null,
     answers,
     guard: new Guard(unchecked, { topicName: () => undefined }),
+    carried: [],
     apis: [],
     handlerOf: () => undefined,
   });

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { maxWatchedHosts, type SilentHost, silentHostsField } from '../../../../engine/protocol/silent-hosts.ts';
-import type { UnknownTaggedField } from '../../../../engine/protocol/types.ts';
+import { maxWatchedHosts, type SilentHost } from '../../../../engine/protocol/silent-hosts.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
 /** The controller has missed the host of broker 2 for long enough. */
@@ -16,18 +15,18 @@ function missing() {
   silent.push({ id: 2, epoch: Number(world.brokers.get(2)!.epoch) });
   world.controller.hostsChanged();
   world.clock.advance(2000);
-  const report = (unknownTaggedFields: readonly UnknownTaggedField[], brokerEpoch = world.brokers.get(3)!.epoch) => {
-    const request = { brokerId: 3, brokerEpoch, currentMetadataOffset: 1000n, unknownTaggedFields };
+  const report = (extension: object, brokerEpoch = world.brokers.get(3)!.epoch) => {
+    const request = { ...extension, brokerId: 3, brokerEpoch, currentMetadataOffset: 1000n };
     const answer = world.send<{ errorCode: number }>(63, 2, { ...request, wantFence: false, wantShutDown: false });
     world.clock.advance(100);
     return [answer.errorCode, world.image.committed.brokers.get(2)!.fenced];
   };
-  return { world, field: silentHostsField(silent), report };
+  return { world, field: { silentHosts: [...silent] }, report };
 }
 
 test('the report of a witness fences the broker once, and its next heartbeat brings it back', () => {
   const { world, field, report } = missing();
-  assert.deepEqual(report([]), [0, false]);
+  assert.deepEqual(report({}), [0, false]);
   assert.deepEqual(report(field), [0, true]);
   assert.equal(world.heartbeat(2).isFenced, false);
   world.clock.advance(2000);
@@ -41,8 +40,8 @@ test('a report with another epoch is not believed', () => {
 
 test('a report that is broken or too long is refused', () => {
   const { field, report } = missing();
-  const [{ tag, data }] = field;
-  for (const bad of [data.subarray(1), new Uint8Array(data.length * (maxWatchedHosts + 1))]) {
-    assert.deepEqual(report([{ tag, data: bad }]), [errorCode.INVALID_REQUEST, false]);
+  const truncated = { unknownTaggedFields: [{ tag: 0x4d48, data: new Uint8Array(11) }] };
+  for (const bad of [truncated, { silentHosts: new Array(maxWatchedHosts + 1).fill(field.silentHosts[0]) }]) {
+    assert.deepEqual(report(bad), [errorCode.INVALID_REQUEST, false]);
   }
 });

@@ -3,8 +3,11 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { decoded, forwarded, lackOfCheck } from '#engine/broker/api.ts';
 import { brokerApis } from '#engine/broker/handlers/table.ts';
+import { privateApis } from '#engine/broker/private-apis/table.ts';
 import { controllerApis } from '#engine/controller-access/listener/controller-table.ts';
+import { fetchConsumerKey } from '#engine/metrics/cell-layout.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
+import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
 import { nothing } from '#engine/security/checks/authorisation.ts';
 import { onCluster } from '#engine/security/checks/cluster.ts';
 import { apisPage, apisWithoutCheck, renderApisPage } from '../../../../tools/generate/apis.ts';
@@ -38,4 +41,11 @@ test('an API whose handler would not run its check is found', () => {
   assert.equal(lackOfCheck({ authorise: checked, handler: decodes }), null);
   assert.equal(lackOfCheck({ authorise: nothing, handler: forwards }), null);
   assert.equal(lackOfCheck({ authorise: 'atController', handler: forwards }), null);
+});
+
+test("each private API has one row, and a key for metrics that is none of Kafka's", () => {
+  assert.deepEqual(privateApis.map(({ name }) => name).sort(), Object.keys(privateApiKey).sort());
+  const keys = Object.values(privateApiKey);
+  assert.equal(new Set(keys).size, keys.length);
+  for (const key of keys) assert.ok(apiRow(key) === undefined && key < fetchConsumerKey, `key ${key}`);
 });

@@ -66,6 +66,23 @@ test('what is not understood is refused, with file and line', () => {
   for (const [text, message] of cases) assert.throws(() => parse(text), message, text);
 });
 
+test('an extension that is declared wrongly is rejected', () => {
+  const schema = (line: string, rest = '    about x\n') =>
+    `data D versions 0 flexible 0+\n  extension ${line}\n${rest}`;
+  assert.equal(parse(schema('a flag tag 0x4d52')).messages[0]!.extensions[0]!.tag, 0x4d52);
+  const cases: readonly (readonly [text: string, message: RegExp])[] = [
+    [schema('a flag tag 3'), /x\.schema:2: an extension needs a tag of at least/],
+    [schema('a flag tag 0x4d52', ''), /needs an `about` line/],
+    [schema('a flag tag 0x4d52 sometimes'), /unknown word sometimes/],
+    [schema('a int31 tag 0x4d52'), /unknown type int31/],
+    [schema('a json<A> tag 0x4d52'), /go together/],
+    [schema('a A tag 0x4d52', '    about x\n    b int32 nullable\n'), /x\.schema:4: unknown word nullable/],
+    [schema('a flag tag 0x4d52', '    about x\n  extension b flag tag 0x4d52\n    about y\n'), /this tag twice/],
+    [schema('a flag tag 0x4d52').replace('flexible 0+', 'flexible none'), /needs a flexible version/],
+  ];
+  for (const [text, message] of cases) assert.throws(() => parse(text), message, text);
+});
+
 test('schemas that could not be decoded safely are refused', () => {
   const build = (text: string) => emitCode(buildModel(parse(text).messages[0]!));
   const nothing = 'data D versions 0-1 flexible none\n  a []S 0+\n    b int8 1+\n';

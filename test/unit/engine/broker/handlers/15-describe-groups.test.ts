@@ -5,7 +5,6 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeGroupsResponse } from '#engine/protocol/generated/describe-groups-response.js';
 import type { PastRebalance } from '#engine/protocol/group-calls.ts';
-import { historyField } from '#engine/protocol/rebalance-history.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 const nobody = { count: 0, names: [] };
@@ -30,9 +29,13 @@ function brokerWith(codeOf: (groupId: string) => number): FakeBroker {
   return broker;
 }
 
-async function describe(broker: FakeBroker, groups: readonly string[], unknownTaggedFields = historyField.question) {
-  const answer = await broker.call(apiKey.DescribeGroups, 6, { groups, unknownTaggedFields });
-  return (answer as DescribeGroupsResponse).groups.map((group) => historyField.read(group.unknownTaggedFields));
+async function describe(
+  broker: FakeBroker,
+  groups: readonly string[],
+  extension: object = { includeRebalances: true },
+) {
+  const answer = await broker.call(apiKey.DescribeGroups, 6, { groups, ...extension });
+  return (answer as DescribeGroupsResponse).groups.map((group) => group.rebalances ?? null);
 }
 
 test('a client that asks for them gets the past rebalances of a group', async () => {
@@ -45,5 +48,5 @@ test('a client that asks for them gets the past rebalances of a group', async ()
   assert.deepEqual(await describe(broker, ['missing']), [[rebalance]]);
   assert.deepEqual(await describe(broker, ['foreign']), [null]);
   assert.deepEqual(await describe(broker, ['g', 'h']), [null, null]);
-  assert.deepEqual(await describe(broker, ['g'], []), [null]);
+  assert.deepEqual(await describe(broker, ['g'], {}), [null]);
 });

@@ -3,13 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { acknowledgeType, type ShareQuestion, succeeded } from '#engine/protocol/share-calls.ts';
-import { progressField } from '#engine/protocol/share-progress.ts';
 import type { Authorizer } from '#engine/security/authorizer.ts';
 import { type Call, ShareMember } from '../../../../support/clients/share-member.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 const accepted = { 0: [[0, 0, acknowledgeType.accept]] } as const;
-const describing = { unknownTaggedFields: progressField.question };
+const describing = { describeProgress: true };
 
 /** `allowed` has entries such as `Read Group`. */
 function setUp(allowed: readonly string[], shareVersion = 2): { member: ShareMember; steps: string[] } {

@@ -5,7 +5,7 @@ import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { decodeOffsetForLeaderEpochRequest } from '#engine/protocol/generated/offset-for-leader-epoch-request.js';
 import { encodeOffsetForLeaderEpochResponse } from '#engine/protocol/generated/offset-for-leader-epoch-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
-import { type CallAnswer, callAnswerField, noCursor, readCallRequest } from '#engine/protocol/wake-calls.ts';
+import { type FetchWakeListResponse, noCursor } from '#engine/protocol/wake-list.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { CallListener } from '#engine/replica/sleep/call-listener.ts';
 import { Calls } from '#engine/replica/sleep/calls.ts';
@@ -14,7 +14,7 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const nameOf = (partition: number) => ({ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition });
-const nothing: CallAnswer = { errorCode: 0, pages: [], refused: [] };
+const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins: [] };
 
 /** Node 2 listens; the test answers its requests. */
 function listening() {
@@ -35,34 +35,34 @@ function listening() {
     called: () => {},
     refused: () => {},
   });
-  const fields = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).unknownTaggedFields ?? [];
+  const sent = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).fetchWakeList;
   /** Without `said`: as Apache Kafka answers. */
-  const answer = (said?: CallAnswer): void => {
+  const answer = (said?: FetchWakeListResponse): void => {
     const writer = new Writer();
-    encodeOffsetForLeaderEpochResponse(writer, { unknownTaggedFields: said ? callAnswerField(said) : [] }, 4);
+    encodeOffsetForLeaderEpochResponse(writer, { wakeList: said }, 4);
     requests.shift()!.answered(writer.toBytes());
   };
   listener.begin();
-  return { clock, listener, requests, fields, answer };
+  return { clock, listener, requests, sent, answer };
 }
 
 test('a leader that does not call gets one plain request, also if it takes the place of one that did', () => {
-  const { clock, listener, requests, fields, answer } = listening();
-  assert.deepEqual(fields(), []);
+  const { clock, listener, requests, sent, answer } = listening();
+  assert.equal(sent(), undefined);
   answer(nothing);
   assert.equal(listener.state, 'listening');
-  assert.equal(readCallRequest(fields())?.brokerEpoch, 7);
+  assert.equal(sent()?.brokerEpoch, 7);
   requests.shift()!.answered(null);
   assert.equal(listener.state, 'asking');
   clock.advance(1000);
-  assert.deepEqual(fields(), []);
+  assert.equal(sent(), undefined);
   answer();
   clock.advance(60_000);
   assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
 });
 
 test('a refusal or a page of an impossible shard makes a listener ask again later', () => {
-  const impossible = { shard: 2 ** 30, edition: 1, position: 0, calls: [] };
+  const impossible = { shard: 2 ** 30, generation: 1, position: 0, entries: [] };
   for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
     const { clock, listener, requests, answer } = listening();
     answer(nothing);
@@ -74,12 +74,12 @@ test('a refusal or a page of an impossible shard makes a listener ask again late
 });
 
 test('a follower that has read to the end knows exactly its calls, however far it was behind', () => {
-  const { listener, fields, answer } = listening();
+  const { listener, sent, answer } = listening();
   answer(nothing);
   const random = new SeededRandom(1);
   const calls = new Calls(0, 1);
   const expected = new Array<boolean>(1500).fill(false);
-  const cursor = () => readCallRequest(fields())!.cursors[0] ?? noCursor;
+  const cursor = () => sent()!.cursors[0] ?? noCursor;
   for (const changes of [10, 3000, 1, 8 * sleepLimits.outdatedCalls, 50]) {
     for (let change = 0; change < changes; change++) {
       const row = random.below(expected.length);
@@ -94,15 +94,15 @@ test('a follower that has read to the end knows exactly its calls, however far i
       expected,
     );
   }
-  assert.ok(cursor().edition > 1, 'the list was written anew');
+  assert.ok(cursor().generation > 1, 'the list was written anew');
 });
 
 test('a follower forgets the calls of a shard that has released the partition, but not those of its new owner', () => {
-  const { listener, fields, answer } = listening();
+  const { listener, sent, answer } = listening();
   answer(nothing);
   const shards = [new Calls(0, 1), new Calls(1, 1)];
   const read = (shard: number): void =>
-    answer({ ...nothing, pages: [shards[shard]!.read(2, readCallRequest(fields())!.cursors[shard] ?? noCursor)] });
+    answer({ ...nothing, pages: [shards[shard]!.read(2, sent()!.cursors[shard] ?? noCursor)] });
   const rows = [0, 1, 2, 3];
   for (const row of rows) shards[0]!.call(row, nameOf(row), [1, 2]);
   read(0);

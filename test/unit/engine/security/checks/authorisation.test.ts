@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { zeroUuid } from '../../../../../engine/base/brands.ts';
 import type { Api } from '../../../../../engine/broker/api.ts';
 import { brokerApis } from '../../../../../engine/broker/handlers/table.ts';
+import { privateApis } from '../../../../../engine/broker/private-apis/table.ts';
 import { decidedApis } from '../../../../../engine/controller/api-calls.ts';
 import { controllerApis } from '../../../../../engine/controller-access/listener/controller-table.ts';
 import { hasErrorCode } from '../../../../../engine/metrics/error-codes.ts';
 import { apiRow } from '../../../../../engine/protocol/api-table.ts';
 import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
 import { Reader } from '../../../../../engine/protocol/reader.ts';
-import { restoredTopicField } from '../../../../../engine/protocol/restore-fields.ts';
 import { Writer } from '../../../../../engine/protocol/writer.ts';
 import type { Access } from '../../../../../engine/security/access.ts';
 import { type Authorisation, unchecked } from '../../../../../engine/security/checks/authorisation.ts';
@@ -74,8 +74,8 @@ const configResources = [2, 4, 32].map((resourceType) => ({
   resources: [{ resourceType, resourceName: 'x', configs }],
 }));
 
-const restored = restoredTopicField({ topicId: zeroUuid, leaderEpoch: 1, nextProducerId: 1n });
-const toRestore = { topics: [{ name: 'x', unknownTaggedFields: restored }] };
+const restoredTopic = { topicId: zeroUuid, leaderEpoch: 1, nextProducerId: 1n };
+const toRestore = { topics: [{ name: 'x', restoredTopic }] };
 
 /** Values that the generated samples lack. */
 const variants: Readonly<Record<number, readonly object[]>> = {
@@ -87,8 +87,8 @@ const variants: Readonly<Record<number, readonly object[]>> = {
 };
 
 /** Runs the check of an API on samples. Returns the permissions that it asked for. */
-async function askedBy(key: number, check: AnyCheck): Promise<ReadonlySet<string>> {
-  const { minVersion, maxVersion, name, loadResponse } = apiRow(key)!;
+async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise<ReadonlySet<string>> {
+  const { minVersion, maxVersion, name, flexibleFrom, loadResponse } = apiRow(key)!;
   const codec = await loadResponse();
   const all = new Set<string>();
   const written = (answer: object, version: number): object => {
@@ -97,6 +97,8 @@ async function askedBy(key: number, check: AnyCheck): Promise<ReadonlySet<string
     return codec.decode(new Reader(writer.toBytes()), version);
   };
   for (let version = Math.max(minVersion, codec.lowestVersion); version <= maxVersion; version++) {
+    // Only the flexible versions of a carrier can hold a private API.
+    if (isPrivate && version < flexibleFrom!) continue;
     for (const [style, more] of styles.flatMap((each) =>
       (variants[key] ?? [{}]).map((more) => [each, more] as const),
     )) {
@@ -165,3 +167,15 @@ for (const [title, apis] of tables) {
     assert.ok(count >= 10);
   });
 }
+
+test('the check of each private API asks for what its row names, and no more', async () => {
+  const checked = privateApis.filter(({ authorise }) => authorise.check !== unchecked);
+  assert.ok(checked.length >= 5);
+  for (const { name, carrierKey, authorise } of checked) {
+    assert.deepEqual(
+      [...(await askedBy(carrierKey, authorise.check, true))].sort(),
+      [...namedBy(authorise)].sort(),
+      name,
+    );
+  }
+});

@@ -1,64 +1,48 @@
-/** Answers a follower's questions about sleeping partitions (engine/protocol/wake-calls.ts). */
-import type { NodeId } from '../base/brands.ts';
-import { sleepLimits } from '../base/partition-limits.ts';
-import { errorCode } from '../protocol/errors.ts';
+import type { NodeId } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
 import {
-  type CallAnswer,
-  type CallCursor,
-  type CalledPartition,
-  type CallPage,
-  type CallRequest,
+  type FetchWakeListRequest,
+  type FetchWakeListResponse,
   noCursor,
-} from '../protocol/wake-calls.ts';
-import { clusterName } from '../security/acl-codes.ts';
-import { askOwners, type OwnerItem, placeOf } from './ask-owners.ts';
-import type { JoinItem } from './partition-questions.ts';
-import type { Request } from './request.ts';
-import type { BrokerServices } from './services.ts';
+  type WakeListPage,
+  type WakeListPartition,
+} from '../../protocol/wake-list.ts';
+import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
+import type { JoinItem, WakeListQuery } from '../partition-questions.ts';
+import type { Request } from '../request.ts';
+import type { BrokerServices } from '../services.ts';
 
-/** A question about the calls of one shard. `wait` is answered when `read` would give something new. */
-export interface CallQuestion {
-  readonly kind: 'calls';
-  readonly step: 'wait' | 'read';
-  readonly follower: NodeId;
-  readonly cursor: CallCursor;
-}
-
-interface ReadPage extends CallPage {
+interface ReadPage extends WakeListPage {
   /** On the clock that all threads share. */
   readonly readAtMs: number;
 }
 
-const nothing: CallAnswer = { errorCode: 0, pages: [], refused: [] };
+const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins: [] };
 
-/** `asked` is null if the follower only wants to know whether this broker calls. */
-export function answerFollower(
-  follower: NodeId,
-  asked: CallRequest | null,
-  context: Request,
-  services: BrokerServices,
-  answer: (answer: CallAnswer) => void,
-): void {
-  if (!context.access.allows('ClusterAction', 'Cluster', clusterName)) {
-    answer({ ...nothing, errorCode: errorCode.CLUSTER_AUTHORIZATION_FAILED });
-    return;
-  }
+/**
+ * FetchWakeList: a follower's long poll for the sleeping partitions that it must fetch again (docs/decisions/0048). A
+ * request without the extension is a probe, by which the follower learns that this broker serves the API.
+ */
+export const handleFetchWakeList: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
+  const { replicaId: follower, fetchWakeList } = request;
+  const done = (wakeList: FetchWakeListResponse): void => respond({ wakeList });
   context.exchange.isOfReplica = true;
-  if (asked === null) answer(nothing);
-  else if (asked.joins.length > 0) join(follower, asked, context, services, answer);
-  else wait(follower, asked, context, services, answer);
-}
+  if (fetchWakeList === undefined) done(nothing);
+  else if (fetchWakeList.joins.length > 0) join(follower, fetchWakeList, context, services, done);
+  else wait(follower, fetchWakeList, context, services, done);
+};
 
 function wait(
   follower: NodeId,
-  { cursors, maxWaitMs }: CallRequest,
+  { cursors, maxWaitMs }: FetchWakeListRequest,
   { peer }: Request,
   services: BrokerServices,
-  answer: (answer: CallAnswer) => void,
+  answer: (answer: FetchWakeListResponse) => void,
 ): void {
   const questions = Array.from(
     { length: services.placement.runningShards },
-    (_, shard): CallQuestion => ({ kind: 'calls', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
+    (_, shard): WakeListQuery => ({ kind: 'calls', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
   );
   const waits: { cancel(): void }[] = [];
   let isOver = false;
@@ -99,7 +83,11 @@ function wait(
  * All shards are read, so that a busy one does not keep the calls of the others waiting. The pages are in the order in
  * which they were read, because a partition may have been handed off in between.
  */
-function read(questions: readonly CallQuestion[], services: BrokerServices, answer: (answer: CallAnswer) => void) {
+function read(
+  questions: readonly WakeListQuery[],
+  services: BrokerServices,
+  answer: (answer: FetchWakeListResponse) => void,
+) {
   const pages: ReadPage[] = [];
   let left = questions.length;
   for (const [shard, question] of questions.entries()) {
@@ -113,26 +101,26 @@ function read(questions: readonly CallQuestion[], services: BrokerServices, answ
 
 function join(
   follower: NodeId,
-  { joins, brokerEpoch }: CallRequest,
+  { joins, brokerEpoch }: FetchWakeListRequest,
   context: Request,
   services: BrokerServices,
-  answer: (answer: CallAnswer) => void,
+  answer: (answer: FetchWakeListResponse) => void,
 ): void {
   const items: OwnerItem<JoinItem, boolean>[] = [];
-  const refused: CalledPartition[] = [];
+  const rejectedJoins: WakeListPartition[] = [];
   // A follower asks again for those that are left out.
   for (const { topicId, partition, leaderEpoch } of joins.slice(0, sleepLimits.joinsPerRequest)) {
     const place = placeOf(services, services.topics.findByIdUuid(topicId), partition);
     if (typeof place === 'number') continue;
     const { owner, row, topicGeneration } = place;
     const answered = (isTaken: boolean | undefined): void => {
-      if (isTaken === false) refused.push({ topicId, partition });
+      if (isTaken === false) rejectedJoins.push({ topicId, partition });
     };
     items.push({ owner, item: { row, topicGeneration, leaderEpoch }, answered });
   }
   askOwners(services, context, {
     items,
     ask: (some) => ({ kind: 'joins', items: some, follower, brokerEpoch }),
-    done: () => answer({ ...nothing, refused }),
+    done: () => answer({ ...nothing, rejectedJoins }),
   });
 }

@@ -1,0 +1,65 @@
+/** The extension of ListOffsets from which the time lag of consumers is computed. */
+import { errorCode } from '../../protocol/errors.ts';
+import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
+import { positionsPerRequest, type Unread } from '../../protocol/unread-times.ts';
+import type { HandlerOf } from '../handler.ts';
+
+/** A request in which every partition names offsets gets the ends of the partitions, with the times of the offsets. */
+export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerOf<'ListOffsets'> {
+  return (request, context, services, respond) => {
+    const asked = offsetsAsked(request);
+    if (asked === null || services.watch === undefined) {
+      handle(request, context, services, respond);
+      return;
+    }
+    const positions = asked.flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ partition, offsets }) => offsets.map((offset) => ({ topic, partition, offset }))),
+    );
+    services.watch.unreadHere(positions, (unread) => {
+      const left = unread.values();
+      const topics = asked.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partition, offsets }) =>
+          answerOf(
+            partition,
+            Array.from(offsets, () => left.next().value!),
+          ),
+        ),
+      }));
+      respond({ topics });
+    });
+  };
+}
+
+interface AskedTopic {
+  readonly name: string;
+  readonly partitions: { readonly partition: number; readonly offsets: readonly number[] }[];
+}
+
+/** Null: a partition names no offsets, or all together name too many. */
+function offsetsAsked({ topics }: ListOffsetsRequest): AskedTopic[] | null {
+  const asked: AskedTopic[] = [];
+  let count = 0;
+  for (const { name, partitions } of topics) {
+    const topic: AskedTopic = { name, partitions: [] };
+    for (const { partitionIndex: partition, unreadOffsets: offsets = [] } of partitions) {
+      count += offsets.length;
+      if (offsets.length === 0 || count > positionsPerRequest) return null;
+      topic.partitions.push({ partition, offsets: offsets.map(Number) });
+    }
+    asked.push(topic);
+  }
+  return count === 0 ? null : asked;
+}
+
+function answerOf(partitionIndex: number, answers: readonly (Unread | number)[]) {
+  const refusal = answers.find((answer) => typeof answer === 'number');
+  if (refusal !== undefined) return { partitionIndex, errorCode: refusal };
+  const unread = answers as readonly Unread[];
+  return {
+    partitionIndex,
+    errorCode: errorCode.NONE,
+    offset: BigInt(unread[0]!.endOffset),
+    unreadTimestamps: unread.map(({ timestampMs }) => BigInt(timestampMs)),
+  };
+}

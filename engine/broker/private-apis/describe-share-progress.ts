@@ -1,0 +1,37 @@
+import { errorCode } from '../../protocol/errors.ts';
+import type { PartitionData } from '../../protocol/generated/share-acknowledge-response.js';
+import type { ShareQuestion } from '../../protocol/share-calls.ts';
+import type { ShareProgress } from '../../protocol/share-progress.ts';
+import type { Init } from '../../protocol/types.ts';
+import type { HandlerOf } from '../handler.ts';
+import { askShareOwners, itemOf, type Placed, sharePlace } from '../share/share-owners.ts';
+import { groupRefusal, namedPartitions, ShareAnswer } from '../share/share-request.ts';
+import type { PartitionById } from '../share/share-sessions.ts';
+
+/** DescribeShareProgress: the in-flight records of share partitions that this broker leads. It needs no share session. */
+export const handleDescribeShareProgress: HandlerOf<'ShareAcknowledge'> = (request, context, services, respond) => {
+  const refused = groupRefusal(request, context, services, 'Describe');
+  if (refused !== null) {
+    respond(refused);
+    return;
+  }
+  const groupId = request.groupId!;
+  const made = new ShareAnswer<Init<PartitionData>>(context, services);
+  const add = (about: PartitionById, code: number, progress: ShareProgress | null = null): void => {
+    const told = { partitionIndex: about.partition, errorCode: code, currentLeader: made.leaderOf(about, code) };
+    made.add(about.topicId, { ...told, progress: progress ?? undefined });
+  };
+  const placed: Placed<PartitionById>[] = [];
+  for (const about of namedPartitions(request).values()) {
+    const place = sharePlace(services, about, context.access, 'Describe');
+    if (typeof place === 'number') add(about, place);
+    else placed.push({ place, about });
+  }
+  askShareOwners<PartitionById, ShareProgress | null>(
+    services,
+    placed,
+    (some): ShareQuestion => ({ kind: 'share', step: 'progress', groupId, memberId: '', items: some.map(itemOf) }),
+    (about, progress) => add(about, progress === undefined ? errorCode.REQUEST_TIMED_OUT : 0, progress),
+    () => respond(made.response(services.shares.lockMsOf(groupId))),
+  );
+};

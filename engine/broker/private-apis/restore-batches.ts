@@ -1,0 +1,27 @@
+import { errorCode } from '../../protocol/errors.ts';
+import type { RestoreBatchesResponse } from '../../protocol/generated/write-txn-markers-response.js';
+import { restoreError } from '../../protocol/restore-error.ts';
+import { askOwners, placeOf } from '../ask-owners.ts';
+import type { HandlerOf } from '../handler.ts';
+import type { RestoreItem } from '../partition-questions.ts';
+
+/** RestoreBatches: appends batches from a backup to a partition that this broker leads (docs/decisions/0047). */
+export const handleRestoreBatches: HandlerOf<'WriteTxnMarkers'> = (request, context, services, respond) => {
+  const step = request.restoreBatches!;
+  const place = placeOf(services, services.topics.findByNameString(step.topic), step.partition);
+  if (typeof place === 'number') {
+    respond({ restoreResult: restoreError(place) });
+    return;
+  }
+  const { owner, row, topicGeneration } = place;
+  // If the shard dies, it is unknown whether the batches were appended.
+  let restoreResult = restoreError(errorCode.REQUEST_TIMED_OUT);
+  const answered = (result: RestoreBatchesResponse | undefined): void => {
+    restoreResult = result ?? restoreResult;
+  };
+  askOwners<RestoreItem, RestoreBatchesResponse>(services, context, {
+    items: [{ owner, item: { row, topicGeneration, step }, answered }],
+    ask: (items) => ({ kind: 'restore', items }),
+    done: () => respond({ restoreResult }),
+  });
+};

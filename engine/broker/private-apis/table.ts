@@ -1,0 +1,82 @@
+/**
+ * Millrace's private APIs. Each travels in an extension of one of Kafka's requests, its carrier. This table alone
+ * decides which requests belong to a private API; they then have its permissions, its handler and its name in metrics.
+ */
+import { apiKey } from '../../protocol/generated/api-rows.js';
+import { checkedBy, inHandler, needs } from '../../security/checks/authorisation.ts';
+import { describeCluster } from '../../security/checks/cluster.ts';
+import { checkFetchWakeList, checkHoldCommits, checkRestoreBatches } from '../../security/checks/private-apis.ts';
+import type { PrivateApi } from '../api.ts';
+import type { MessagesOf } from '../handler.ts';
+import type { BrokerServices } from '../services.ts';
+import { handleDescribeLoad } from './describe-load.ts';
+import { handleDescribeShareProgress } from './describe-share-progress.ts';
+import { handleDescribeTierStatus } from './describe-tier-status.ts';
+import { handleFetchWakeList } from './fetch-wake-list.ts';
+import { handleHoldCommits } from './hold-commits.ts';
+import { handleRestoreBatches } from './restore-batches.ts';
+
+type Row<Carrier extends keyof typeof apiKey> = PrivateApi<
+  BrokerServices,
+  MessagesOf<Carrier>['request'],
+  MessagesOf<Carrier>['response']
+>;
+
+/** The name of the carrier determines the types of the row. */
+function carriedBy<Carrier extends keyof typeof apiKey>(
+  carrier: Carrier,
+  row: Omit<Row<Carrier>, 'carrierKey'>,
+): PrivateApi<BrokerServices> {
+  return { ...row, carrierKey: apiKey[carrier] } as unknown as PrivateApi<BrokerServices>;
+}
+
+/** The first row that matches a request gets it. */
+export const privateApis: readonly PrivateApi<BrokerServices>[] = [
+  carriedBy('WriteTxnMarkers', {
+    name: 'RestoreBatches',
+    about: 'Appends batches from a backup to a partition.',
+    matches: ({ markers, restoreBatches }) => markers.length === 0 && restoreBatches !== undefined,
+    authorise: checkedBy(checkRestoreBatches, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
+    handle: handleRestoreBatches,
+  }),
+  carriedBy('OffsetForLeaderEpoch', {
+    name: 'FetchWakeList',
+    about: "A follower's long poll for the sleeping partitions that it must fetch again.",
+    // The first request is a probe without the extension. Only from version 4 can the response have one.
+    matches: ({ topics, replicaId }, version) => topics.length === 0 && replicaId >= 0 && version >= 4,
+    authorise: checkedBy(checkFetchWakeList, needs('ClusterAction', 'Cluster')),
+    handle: handleFetchWakeList,
+  }),
+  carriedBy('ListTransactions', {
+    name: 'HoldCommits',
+    about: 'Delays the commits of transactions while a backup takes its consistent point.',
+    matches: ({ holdCommitsMs }) => holdCommitsMs !== undefined,
+    authorise: checkedBy(
+      checkHoldCommits,
+      needs('ClusterAction', 'Cluster'),
+      needs('Describe', 'TransactionalId', 'to see a transaction in the response'),
+    ),
+    handle: handleHoldCommits,
+  }),
+  carriedBy('DescribeLogDirs', {
+    name: 'DescribeTierStatus',
+    about: "Describes the state of the broker's tiered storage.",
+    matches: ({ describeTierStatus }) => describeTierStatus === true,
+    authorise: describeCluster,
+    handle: handleDescribeTierStatus,
+  }),
+  carriedBy('DescribeLogDirs', {
+    name: 'DescribeLoad',
+    about: "Describes the broker's traffic by shard, partition and client, and the lag of its groups.",
+    matches: ({ describeLoad }) => describeLoad !== undefined,
+    authorise: describeCluster,
+    handle: handleDescribeLoad,
+  }),
+  carriedBy('ShareAcknowledge', {
+    name: 'DescribeShareProgress',
+    about: 'Describes the locks and delivery counts of share partitions.',
+    matches: ({ describeProgress }) => describeProgress === true,
+    authorise: inHandler(needs('Describe', 'Group'), needs('Describe', 'Topic')),
+    handle: handleDescribeShareProgress,
+  }),
+];

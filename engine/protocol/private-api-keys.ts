@@ -1,0 +1,15 @@
+/**
+ * Millrace's private APIs, which travel in tagged fields of Kafka's requests (engine/broker/private-apis/table.ts).
+ * These keys are never sent. They identify the APIs in request metrics, so they lie above Kafka's keys.
+ */
+export const privateApiKey = {
+  RestoreBatches: 102,
+  FetchWakeList: 103,
+  HoldCommits: 104,
+  DescribeLoad: 105,
+  DescribeTierStatus: 106,
+  DescribeShareProgress: 107,
+} as const;
+
+/** The longest time for which HoldCommits delays commits, in case the backup that sent it dies. */
+export const maxCommitHoldMs = 5000;

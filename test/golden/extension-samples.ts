@@ -1,0 +1,130 @@
+/** Messages with Millrace's extensions. `extensions.txt` has the bytes that the codecs of release f2bcebd7 wrote for them. */
+const topicId = 'mr3ab-Z_Qk2x012345678w';
+const bytes = (length: number, first: number) => Uint8Array.from({ length }, (_, index) => first + index);
+
+const batches = { topic: 'örders', partition: 3, source: 'backup-1', afterOffset: 2 ** 40, beginOffset: 7 };
+const epochs = [
+  { epoch: 1, startOffset: 0 },
+  { epoch: 100_003, startOffset: 2 ** 33 },
+];
+const tiered = { logStartOffset: 2, epochs, producerSnapshot: bytes(5, 1) };
+const restoreBatches = { ...batches, tiered, timeoutMs: 10_000, batches: bytes(200, 0) };
+const probe = { ...restoreBatches, afterOffset: -1, tiered: null, batches: bytes(0, 0) };
+const restored = { errorCode: 0, errorMessage: null, endOffset: 2 ** 40, isReplicated: true };
+const notRestored = { errorCode: 31, errorMessage: 'no', endOffset: -1, isReplicated: false };
+const restoredTopic = { topicId, leaderEpoch: 100_003, nextProducerId: 1n << 60n };
+const restoredKeys = { iterations: 4096, storedKey: bytes(32, 1), serverKey: bytes(32, 101) };
+const keys = { salt: bytes(4, 1), storedKey: bytes(32, 11), serverKey: bytes(32, 111) };
+
+const cursor = { generation: 9, position: 1000 };
+const joins = [{ topicId, partition: 2, leaderEpoch: 5 }];
+const fetchWakeList = {
+  brokerEpoch: 2 ** 35,
+  maxWaitMs: 500,
+  cursors: [cursor, { generation: 0, position: 0 }],
+  joins,
+};
+const entries = [
+  { topicId, partition: 0, isAwake: true },
+  { topicId, partition: 1, isAwake: false },
+];
+const wakeList = {
+  errorCode: 0,
+  pages: [{ shard: 1, ...cursor, entries }],
+  rejectedJoins: [{ topicId, partition: 2 }],
+};
+
+const shardLoad = {
+  sinceMs: 1.5,
+  atMs: 2001.25,
+  busyMs: 30,
+  requests: 4,
+  connections: 2,
+  partitions: [{ topic: 'orders', partition: 0, bytesIn: 10, bytesOut: 20 }],
+  clients: [{ user: 'zoë', clientId: 'c', host: '::1', requests: 4, bytesIn: 10, bytesOut: 20 }],
+  groups: [{ group: 'g', isShare: false, members: null, records: 3, seconds: null }],
+};
+const tierStatus = {
+  address: 's3://bucket/',
+  prefix: 'a/',
+  layout: 'aiven',
+  isLoaded: true,
+  total: {
+    copyRequests: 1,
+    copyBytes: 2,
+    copyErrors: 3,
+    deleteRequests: 4,
+    deleteErrors: 5,
+    fetchRequests: 6,
+    fetchBytes: 7,
+    fetchErrors: 8,
+    auxStateRequests: 9,
+    auxStateErrors: 10,
+    copyLagBytes: 11,
+    copyLagSegments: 12,
+    deleteLagBytes: 13,
+    deleteLagSegments: 14,
+    sizeBytes: 15,
+    segmentCount: 16,
+    unlistedOffsets: 17,
+  },
+  problems: [{ work: 'copy', reason: 'denied', message: 'AccessDenied', sinceMs: 1_700_000_000_000 }],
+};
+const progress = {
+  startOffset: 1,
+  endOffset: 9,
+  lockedCount: 2,
+  waitingCount: 3,
+  pausedCount: 1,
+  deadLetterCount: 0,
+  doneCount: 2,
+  deliveries: [0, 5, 1],
+  members: [{ memberId: 'm', lockedCount: 2 }],
+  deadLetterProblem: null,
+};
+const nobody = { count: 0, names: [] };
+const rebalance = {
+  atMs: 1_700_000_000_000,
+  protocol: 'consumer',
+  epochOrGeneration: 2,
+  reason: 'a member joined',
+  joined: { count: 1, names: ['c'] },
+  left: nobody,
+  timedOut: nobody,
+};
+
+const silentHosts = [
+  { id: 2, epoch: 77 },
+  { id: 3, epoch: 2 ** 40 },
+];
+const inPartition = (partition: object) => ({ topics: [{ name: 't', partitions: [partition] }] });
+
+export const extensionSamples: readonly (readonly [title: string, name: string, version: number, message: object])[] = [
+  ['restore-batches', 'WriteTxnMarkersRequest', 2, { restoreBatches }],
+  ['restore-probe', 'WriteTxnMarkersRequest', 1, { restoreBatches: probe }],
+  ['restore-result', 'WriteTxnMarkersResponse', 2, { restoreResult: restored }],
+  ['restore-error', 'WriteTxnMarkersResponse', 2, { restoreResult: notRestored }],
+  ['restored-topic', 'CreateTopicsRequest', 7, { topics: [{ name: 't', restoredTopic }] }],
+  ['restored-keys', 'AlterUserScramCredentialsRequest', 0, { upsertions: [{ name: 'u', restoredKeys }] }],
+  ['include-keys', 'DescribeUserScramCredentialsRequest', 0, { users: null, includeKeys: true }],
+  ['keys', 'DescribeUserScramCredentialsResponse', 0, { results: [{ user: 'u', credentialInfos: [keys] }] }],
+  ['hold-commits', 'ListTransactionsRequest', 2, { stateFilters: ['PrepareCommit'], holdCommitsMs: 5000 }],
+  ['release-commits', 'ListTransactionsRequest', 0, { holdCommitsMs: 0 }],
+  ['fetch-wake-list', 'OffsetForLeaderEpochRequest', 4, { replicaId: 2, fetchWakeList }],
+  ['wake-list', 'OffsetForLeaderEpochResponse', 4, { wakeList }],
+  ['describe-load', 'DescribeLogDirsRequest', 5, { topics: [], describeLoad: { includeGroups: false } }],
+  ['describe-load-groups', 'DescribeLogDirsRequest', 2, { topics: [], describeLoad: { includeGroups: true } }],
+  ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null] } }],
+  ['describe-tier-status', 'DescribeLogDirsRequest', 5, { topics: [], describeTierStatus: true }],
+  ['tier-status', 'DescribeLogDirsResponse', 5, { tierStatus }],
+  ['tier-silent', 'DescribeLogDirsResponse', 5, { tierStatus: 'silent' }],
+  ['describe-progress', 'ShareAcknowledgeRequest', 2, { groupId: 'g', memberId: '', describeProgress: true }],
+  ['progress', 'ShareAcknowledgeResponse', 2, { responses: [{ topicId, partitions: [{ progress }] }] }],
+  ['include-rebalances', 'DescribeGroupsRequest', 6, { groups: ['g'], includeRebalances: true }],
+  ['rebalances', 'DescribeGroupsResponse', 6, { groups: [{ groupId: 'g', rebalances: [rebalance] }] }],
+  ['unread-offsets', 'ListOffsetsRequest', 9, inPartition({ timestamp: -1n, unreadOffsets: [-5n, 3n, 1n << 62n] })],
+  ['unread-timestamps', 'ListOffsetsResponse', 6, inPartition({ offset: 9n, unreadTimestamps: [-2n, 1n << 40n] })],
+  ['silent-hosts', 'BrokerHeartbeatRequest', 2, { brokerId: 1, offlineLogDirs: [topicId], silentHosts }],
+  ['forwarded-address', 'ApiVersionsRequest', 4, { clientSoftwareName: 'm', forwardedAddress: bytes(43, 1) }],
+  ['topology-description', 'StreamsGroupTopologyValue', 0, { epoch: 1, description: bytes(9, 1) }],
+];

@@ -46,7 +46,7 @@ export function User() {
   return (
     <div class="user">
       <span class="name">{name}</span>
-      {!mayChange && <p class="soft">You may see everything here, and change nothing.</p>}
+      {!mayChange && <p class="soft">You have read-only access.</p>}
       {logsOut !== null && (
         <button type="button" disabled={isBusy} onClick={logOut}>
           Log out
@@ -64,7 +64,7 @@ async function endSession(): Promise<void> {
 
 /** The browser keeps the password. It obeys a server that says to forget it only over a safe connection. */
 async function forgetPassword(): Promise<void> {
-  if (!isSecureContext) throw new Error('This browser forgets your password when you close it.');
+  if (!isSecureContext) throw new Error('Close the browser to clear your password.');
   await ask('/console/api/log-out', 'POST');
   location.reload();
 }

@@ -22,7 +22,7 @@ export const wordsOf = (constant: string): string => constant.toLowerCase().repl
 /** `topic orders`, `topics that begin with ord`, `all topics` or `the cluster`. */
 export function resourceText({ resource_type: type, resource_name: name, pattern_type: pattern }: Rule): string {
   if (type === 'CLUSTER') return 'the cluster';
-  if (pattern === 'PREFIXED') return `${wordsOf(type)}s that begin with ${name}`;
+  if (pattern === 'PREFIXED') return `${wordsOf(type)}s with the prefix ${name}`;
   return name === '*' ? `all ${wordsOf(type)}s` : `${wordsOf(type)} ${name}`;
 }
 
@@ -32,14 +32,14 @@ export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet):
   const resource = resourceText(rule);
   if (rule.permission === 'DENY' && isForAll) {
     const what = rule.operation === 'ALL' ? 'every operation' : wordsOf(rule.operation);
-    return `This denies ${what} on ${resource} to all users except super users, whatever other permissions allow.`;
+    return `This denies ${what} on ${resource} to all users except super users, regardless of other ACLs.`;
   }
   if (isOpenWithoutRule === false || (isForAll && rule.operation === 'ALL')) return '';
   if (rules.some((each) => covers(each, rule))) return '';
   const condition = isOpenWithoutRule ? '' : 'if the brokers have allow.everyone.if.no.acl.found=true, ';
   return sentences(
-    `${condition}everybody can use ${resource} now, as far as there are no permissions yet`,
-    'after this, only users with a permission and super users can',
+    `${condition}everybody can use ${resource} now, wherever no ACL applies`,
+    'after this, only super users and users with an ACL can',
   );
 }
 
@@ -47,9 +47,7 @@ export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet):
 export function warningToDelete(rule: Rule, { rules, isOpenWithoutRule }: RuleSet): string {
   if (isOpenWithoutRule === false || rules.some((each) => each !== rule && covers(each, rule))) return '';
   const condition = isOpenWithoutRule ? '' : 'if the brokers have allow.everyone.if.no.acl.found=true, ';
-  return sentences(
-    `${condition}everybody can use ${resourceText(rule)} without it, as far as no other permission is left`,
-  );
+  return sentences(`${condition}everybody can use ${resourceText(rule)} without it, wherever no other ACL applies`);
 }
 
 function sentences(...texts: readonly string[]): string {

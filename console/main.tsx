@@ -29,7 +29,7 @@ const places = {
   Follow: 'follow',
   Schemas: 'schemas',
   Access: 'access',
-  Moves: 'moves',
+  Reassignments: 'moves',
   Transactions: 'transactions',
 } as const;
 

@@ -67,7 +67,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 
 export function Tabs({ tabs, current }: { readonly tabs: Readonly<Record<string, string>>; readonly current: string }) {
   return (
-    <nav class="tabs" aria-label="Parts of this page">
+    <nav class="tabs" aria-label="Sections">
       {Object.entries(tabs).map(([name, href]) => (
         <a key={name} href={href} aria-current={name === current ? 'page' : undefined}>
           {name}

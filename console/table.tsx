@@ -91,7 +91,7 @@ export function List<Row>({ columns, rows, textOf, empty, children }: ListProps<
         {children}
       </div>
       {found.length === 0 ? (
-        <p class="soft">{rows.length === 0 ? empty : 'Nothing has this text.'}</p>
+        <p class="soft">{rows.length === 0 ? empty : 'No matches.'}</p>
       ) : (
         <div class="scroll">
           <table class="list">

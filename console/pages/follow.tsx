@@ -92,12 +92,12 @@ export function FollowPage({ text }: { readonly text: string }) {
       {found !== undefined && (
         <Card>
           <Way records={found.records} empty={emptyText(found)} />
-          <LeftOut reason="Not searched, because you may not read them" names={found.deniedTopics} />
+          <LeftOut reason="Not searched, because you are not authorized to read them" names={found.deniedTopics} />
           <LeftOut reason="Not searched, because their leaders do not respond" names={found.unavailablePartitions} />
-          <p class="soft">{count(found.scanned)} records were looked at.</p>
+          <p class="soft">{count(found.scanned)} records scanned.</p>
           {!found.isWhole && (
             <button type="button" disabled={isBusy} onClick={() => search(found.next)}>
-              Go on
+              Continue
             </button>
           )}
         </Card>
@@ -117,7 +117,7 @@ function emptyText({ isWhole, deniedTopics, unavailablePartitions }: Found): str
 function Way({ records, empty }: { readonly records: readonly Followed[]; readonly empty: string }) {
   return (
     <Table
-      heads={['Time', 'Topic', 'Found in', 'Value', 'Read by']}
+      heads={['Time', 'Topic', 'Found in', 'Value', 'Consumed by']}
       rows={records.map(({ timestamp, topic, partition, offset, place, value, valueType, readers }) => [
         <Time ms={timestamp} />,
         <>

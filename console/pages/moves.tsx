@@ -15,11 +15,11 @@ export function MovesPage() {
   const { value, problem } = useData(() => ask<readonly Move[]>('/console/api/moves'), [], 2000);
   return (
     <>
-      <h2>Moves</h2>
+      <h2>Reassignments</h2>
       <Problem text={problem} />
       <Card>
         <Table
-          heads={['Partition', 'To', 'Away from', 'Copied']}
+          heads={['Partition', 'Adding', 'Removing', 'Progress']}
           rows={value?.map(({ topic, partition, adding, removing, copied }) => [
             `${topic}-${partition}`,
             adding.join(', '),
@@ -31,7 +31,7 @@ export function MovesPage() {
               </label>
             )),
           ])}
-          empty="No partition is being moved. bin/kafka-reassign-partitions.sh starts a move."
+          empty="No reassignments are in progress. Start one with millrace balance or kafka-reassign-partitions.sh."
         />
       </Card>
     </>

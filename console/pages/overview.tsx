@@ -62,14 +62,14 @@ function Health({ overview }: { readonly overview: Overview }) {
               {isWell ? 'all healthy' : `${count(leaderless + outOfSync)} unhealthy`}
             </span>
           ),
-          'Without a leader': count(leaderless),
-          'With replicas out of sync': count(outOfSync),
+          Offline: count(leaderless),
+          'Under-replicated': count(outOfSync),
           'Topics · partitions': `${count(topics)} · ${count(partitions)}`,
         }}
       />
       <Card title="Brokers">
         <Table
-          heads={['Node', 'Address', 'Rack', 'Controller', '#Leads', '#Replicas']}
+          heads={['Node', 'Address', 'Rack', 'Controller', '#Leaders', '#Replicas']}
           rows={nodes.map(({ id, address, rack, controller, leads, replicas }) => [
             <a href={`#${path`/brokers/${id}`}`} aria-label={`Settings of broker ${id}`}>
               {id}
@@ -80,12 +80,12 @@ function Health({ overview }: { readonly overview: Overview }) {
             count(leads),
             count(replicas),
           ])}
-          empty="No broker answers."
+          empty="No broker is responding."
         />
       </Card>
-      <Card title="Quorum of controllers">
+      <Card title="Controller quorum">
         <Table
-          heads={['Node', 'Role', '#Records behind']}
+          heads={['Node', 'Role', '#Lag']}
           rows={quorum.map(({ id, role, lag }) => [id, role, count(lag)])}
           empty={overview.isQuorumDenied ? 'The quorum, the traffic and sizes need Describe on the cluster.' : ''}
         />
@@ -103,7 +103,7 @@ function Traffic({ samples }: { readonly samples: readonly Sample[] }) {
   return (
     <div class="charts">
       <Chart
-        title="Records written per second"
+        title="Records produced per second"
         atMs={atMs}
         lines={[line('records', 'recordsIn')]}
         show={(value) => count(Math.round(value))}
@@ -115,7 +115,7 @@ function Traffic({ samples }: { readonly samples: readonly Sample[] }) {
         show={bytes}
       />
       <Chart
-        title="Time to answer a write"
+        title="Produce latency"
         atMs={atMs}
         lines={[line('median', 'produceP50'), line('99 %', 'produceP99')]}
         show={duration}

@@ -56,13 +56,8 @@ export function Settings({ route, own }: SettingsProps) {
       <Changes>
         <div class="actions">
           {source === own && (
-            <button
-              type="button"
-              disabled={isBusy}
-              onClick={() => send(name, 'DELETE')}
-              aria-label={`Take back ${name}`}
-            >
-              Take back
+            <button type="button" disabled={isBusy} onClick={() => send(name, 'DELETE')} aria-label={`Reset ${name}`}>
+              Reset
             </button>
           )}
           {!isFixed && chosen !== name && (
@@ -86,7 +81,7 @@ export function Settings({ route, own }: SettingsProps) {
           <input type="search" value={wanted} onInput={({ currentTarget }) => setWanted(currentTarget.value)} />
         </label>
       </div>
-      <Table heads={['Setting', 'Value', 'From', '']} rows={found?.map(rowOf)} empty="No setting has this text." />
+      <Table heads={['Setting', 'Value', 'From', '']} rows={found?.map(rowOf)} empty="No matching settings." />
     </Card>
   );
 }

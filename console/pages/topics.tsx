@@ -47,7 +47,7 @@ export function TopicsPage() {
               checked={withInternal}
               onChange={({ currentTarget }) => setWithInternal(currentTarget.checked)}
             />
-            Internal ones too
+            Show internal topics
           </label>
         </List>
       </Card>
@@ -86,8 +86,8 @@ function columnsWith(contents: ReadonlyMap<string, Contents> | undefined): Colum
 }
 
 function stateOf({ leaderless, outOfSync }: Topic) {
-  if (leaderless > 0) return <span class="bad">{leaderless} without a leader</span>;
-  return outOfSync > 0 ? <span class="bad">{outOfSync} out of sync</span> : <span class="good">healthy</span>;
+  if (leaderless > 0) return <span class="bad">{leaderless} offline</span>;
+  return outOfSync > 0 ? <span class="bad">{outOfSync} under-replicated</span> : <span class="good">healthy</span>;
 }
 
 function NewTopic({ created }: { readonly created: () => void }) {

@@ -25,9 +25,7 @@ export function TransactionsPage() {
           heads={['Transactional id', 'State', 'Coordinator', 'Since', 'Partitions']}
           rows={value?.map((each) => [
             each.id,
-            <span class={isLate(each) ? 'bad' : ''}>
-              {isLate(each) ? `${each.state}, beyond its time` : each.state}
-            </span>,
+            <span class={isLate(each) ? 'bad' : ''}>{isLate(each) ? `${each.state}, timed out` : each.state}</span>,
             each.coordinator,
             each.startedAtMs > 0 ? <Time ms={each.startedAtMs} /> : '',
             each.partitions.join(', '),

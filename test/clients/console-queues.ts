@@ -60,7 +60,7 @@ async function seeShareGroup({ page, broker, markup, answer, picture }: Tour, cl
   await page.reload();
   await page.locator('form').getByLabel('To', { exact: false }).last().selectOption('latest');
   await page.getByRole('button', { name: 'Set', exact: true }).click();
-  await answer(page, 'Set them');
+  await answer(page, 'Reset them');
   await page.locator('#lag', { hasText: /^0$/ }).waitFor();
 }
 
@@ -91,12 +91,12 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   assert.equal(await page.locator('main img').count(), 0, 'a user’s text stays text');
   await picture(page, 'dead-letters');
 
-  await letter.getByRole('button', { name: 'Send back' }).click();
-  assert.match(await answer(page, 'Send it back'), /Every group that reads this topic gets it again/);
-  await letter.getByRole('button', { name: 'Send again' }).waitFor();
-  await page.getByRole('button', { name: 'Send all back' }).click();
-  assert.match(await answer(page, 'Send them back'), /Targets: jobs\.retry \(1 record\)/);
-  await page.getByText('Sent back: 1 record. Sent back before: 1 record.').waitFor();
+  await letter.getByRole('button', { name: 'Replay' }).click();
+  assert.match(await answer(page, 'Replay it'), /Every group that reads this topic gets it again/);
+  await letter.getByRole('button', { name: 'Replay again' }).waitFor();
+  await page.getByRole('button', { name: 'Replay all' }).click();
+  assert.match(await answer(page, 'Replay them'), /Targets: jobs\.retry \(1 record\)/);
+  await page.getByText('Replayed: 1 record. Already replayed: 1 record.').waitFor();
   const jobs = await broker.read('jobs', { committed: true });
   assert.deepEqual(
     jobs.slice(7).map(({ value }) => value),
@@ -106,16 +106,16 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   const reader = { name: 'vera', mayChange: false, logsOut: null };
   await page.route('/console/api/user', (route) => route.fulfill({ json: reader }), { times: 1 });
   await page.reload();
-  await page.getByText('change nothing').waitFor();
+  await page.getByText('read-only access').waitFor();
   await letter.waitFor();
   assert.deepEqual(await page.locator('main button').allInnerTexts(), ['Show']);
   await page.reload();
 
   const ordinary = await page.request.post('/console/api/dead-letters/jobs/purges', { data: { onlyReplayed: false } });
   assert.match(await ordinary.text(), /jobs is no topic for dead letters/);
-  await page.getByRole('button', { name: 'Delete what was sent back' }).click();
+  await page.getByRole('button', { name: 'Delete replayed' }).click();
   await answer(page, 'Delete them');
-  await page.getByText('Deleted: 2 letters.').waitFor();
+  await page.getByText('Deleted: 2 dead letters.').waitFor();
   await page.getByText('No dead letters here.').waitFor();
 }
 

@@ -51,7 +51,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await picture(page, 'overview');
     // Addresses that are typed by hand may be no valid text.
     await page.goto('/#/moves/%');
-    await page.getByRole('heading', { name: 'Moves' }).waitFor();
+    await page.getByRole('heading', { name: 'Reassignments' }).waitFor();
     await open(page, 'Groups');
     await page.getByText('No groups yet.').waitFor();
 
@@ -125,7 +125,7 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
     await writing.locator('input[name=key]').fill(fields.key ?? '');
     await writing.getByLabel('Partition', { exact: true }).fill('0');
     await writing.locator('textarea').fill(value);
-    await writing.getByRole('button', { name: 'Write' }).click();
+    await writing.getByRole('button', { name: 'Produce' }).click();
   };
   const rows = page.locator('tbody tr');
   await write(markup);
@@ -154,9 +154,9 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
   assert.ok(downloaded.includes(`"value":${order}`), downloaded);
   await picture(page, 'messages');
 
-  await page.getByRole('button', { name: 'Write it again' }).click();
-  await page.locator('form').last().getByRole('button', { name: 'Write' }).click();
-  await page.getByText('Written to partition').waitFor();
+  await page.getByRole('button', { name: 'Produce again' }).click();
+  await page.locator('form').last().getByRole('button', { name: 'Produce' }).click();
+  await page.getByText('Produced to partition').waitFor();
   const records = await broker.read('orders');
   const [, first, , again] = records.sort((a, b) => a.timestampMs - b.timestampMs);
   assert.deepEqual([first!.value, first!.key], [order, 'EU-17']);
@@ -170,12 +170,12 @@ async function writeAgain(page: Page, broker: Broker): Promise<void> {
   await broker.produce('orders', [{ key, value: 'before', partition: 1 }]);
   await page.goto('/#/topics/orders');
   await page.locator('summary', { hasText: 'before' }).click();
-  await page.getByRole('button', { name: 'Write it again' }).click();
+  await page.getByRole('button', { name: 'Produce again' }).click();
   const form = page.locator('form').last();
   await eventually(async () => (await form.locator('textarea').inputValue()) === 'before', 'the form has the record');
   await form.locator('textarea').fill('after');
-  await form.getByRole('button', { name: 'Write' }).click();
-  await page.getByText('Written to partition').waitFor();
+  await form.getByRole('button', { name: 'Produce' }).click();
+  await page.getByText('Produced to partition').waitFor();
   assert.equal((await broker.read('orders')).find(({ value }) => value === 'after')?.key, key);
 
   await page.goto('/#/topics/_schemas/settings');
@@ -260,10 +260,10 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await form.getByRole('button', { name: 'Set' }).click();
   assert.match(
-    await answer(page, 'Set them'),
-    /Set offsets of billing in payments\?.*0\s+1\s+0\s+read 1 record again/s,
+    await answer(page, 'Reset them'),
+    /Reset offsets of billing in payments\?.*0\s+1\s+0\s+read 1 record again/s,
   );
-  await page.getByText('The offsets of 1 partition are set.').waitFor();
+  await page.getByText('The offsets of 1 partition were reset.').waitFor();
   await picture(page, 'group');
   await page.getByRole('row', { name: 'orders 0 2 2' }).waitFor();
 
@@ -331,8 +331,8 @@ async function deleteRecords(page: Page, broker: Broker): Promise<void> {
   await page.keyboard.press('ControlOrMeta+A');
   await page.keyboard.type('7200000');
   await page.keyboard.press('Enter');
-  await page.getByRole('button', { name: 'Take back retention.ms' }).click();
-  await page.getByRole('button', { name: 'Take back retention.ms' }).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Reset retention.ms' }).click();
+  await page.getByRole('button', { name: 'Reset retention.ms' }).waitFor({ state: 'detached' });
   await picture(page, 'settings');
   await page.getByRole('button', { name: 'Delete records' }).click();
   assert.match(await answer(page, 'Delete them'), /Delete 2 records of payments\?/);
@@ -366,18 +366,18 @@ async function changeUsers(page: Page): Promise<void> {
   const form = page.locator('form');
   const enter = async (password: string, again: string): Promise<void> => {
     await form.getByLabel('Password', { exact: true }).fill(password);
-    await form.getByLabel('Password again').fill(again);
+    await form.getByLabel('Confirm password').fill(again);
     await page.keyboard.press('Enter');
   };
   await form.getByLabel('Name').fill('alice');
   await enter('first secret', 'another');
-  await page.getByRole('alert').getByText('The two passwords are different.').waitFor();
+  await page.getByRole('alert').getByText('The passwords do not match.').waitFor();
   await enter('first secret', 'first secret');
-  await page.getByRole('status').getByText('The user alice is created.').waitFor();
+  await page.getByRole('status').getByText('The user alice was created.').waitFor();
   await page.getByRole('button', { name: 'New password for alice' }).press('Enter');
   assert.equal(await form.getByLabel('Password', { exact: true }).evaluate((field) => field.matches(':focus')), true);
   await enter('second secret', 'second secret');
-  await page.getByRole('status').getByText('The password of alice is changed.').waitFor();
+  await page.getByRole('status').getByText('The password of alice was changed.').waitFor();
   const fields = await Promise.all((await page.locator('input').all()).map((field) => field.inputValue()));
   const kept = JSON.stringify([await page.content(), fields, await page.context().storageState(), page.url()]);
   assert.doesNotMatch(kept, /secret/, 'no password is left in the page');
@@ -388,7 +388,7 @@ async function changeUsers(page: Page): Promise<void> {
 }
 
 async function changePermissions(page: Page): Promise<void> {
-  await page.getByRole('link', { name: 'Permissions' }).click();
+  await page.getByRole('link', { name: 'ACLs' }).click();
   const form = page.locator('form');
   const add = async (principal: string, button: string): Promise<string> => {
     await form.getByLabel('User, or').fill(principal);
@@ -404,7 +404,7 @@ async function changePermissions(page: Page): Promise<void> {
   await picture(page, 'permissions');
   await page.getByRole('button', { name: 'Delete User:alice' }).click();
   await answer(page, 'Delete it');
-  await page.getByText('No permissions yet').waitFor();
+  await page.getByText('No ACLs yet').waitFor();
 }
 
 async function changeQuotas(page: Page): Promise<void> {
@@ -414,17 +414,17 @@ async function changeQuotas(page: Page): Promise<void> {
   await form.getByLabel('For').selectOption('user with a client id');
   await form.getByLabel('User', { exact: true }).fill('alice');
   await form.getByLabel('every other client id').check();
-  await form.getByLabel('Written bytes').fill('1000000');
-  await form.getByLabel('Time of a thread').fill('12.5');
+  await form.getByLabel('Produce rate').fill('1000000');
+  await form.getByLabel('Request time').fill('12.5');
   await form.getByRole('button', { name: 'Set' }).click();
   const row = page.getByRole('row', { name: 'User alice, every other client id' });
-  await row.getByText('Written bytes a second: 1,000,000').waitFor();
-  await row.getByText('Time of a thread, in %: 12.5').waitFor();
+  await row.getByText('Produce rate (bytes/s): 1,000,000').waitFor();
+  await row.getByText('Request time (% of a thread): 12.5').waitFor();
   await row.getByRole('button', { name: 'Change' }).click();
-  await form.getByLabel('Time of a thread').fill('');
+  await form.getByLabel('Request time').fill('');
   await form.getByRole('button', { name: 'Set' }).click();
-  await row.getByText('Time of a thread').waitFor({ state: 'detached' });
-  await row.getByText('Written bytes').waitFor();
+  await row.getByText('Request time').waitFor({ state: 'detached' });
+  await row.getByText('Produce rate').waitFor();
   await picture(page, 'quotas');
   await row.getByRole('button', { name: 'Remove' }).click();
   await answer(page, 'Remove them');

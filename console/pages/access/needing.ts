@@ -8,6 +8,6 @@ export async function needing<Answer>(operation: string, request: Promise<Answer
     return await request;
   } catch (error) {
     if (!(error instanceof Refusal) || error.code !== notPermitted) throw error;
-    throw new Error(`You may not do this: it needs the permission ${operation} on the cluster.`);
+    throw new Error(`You are not authorized: this needs ${operation} on the cluster.`);
   }
 }

@@ -23,9 +23,9 @@ export function Permissions() {
   const { value, problem, reload } = useData(load, []);
   if (value?.hasAuthorizer === false) {
     return (
-      <Card title="Every client may do everything">
+      <Card title="Authorization is disabled">
         <p>
-          This cluster checks no permissions. To change that, set <code>authorizer.class.name</code> and{' '}
+          This cluster does not enforce ACLs. To enable them, set <code>authorizer.class.name</code> and{' '}
           <code>super.users</code> in the configuration of every node.
         </p>
       </Card>
@@ -56,12 +56,12 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
           {what} {warningToDelete(rule, known!)}
         </p>
       );
-      if (!(await agreed({ title: 'Delete this permission?', action: 'Delete it', children }))) return;
+      if (!(await agreed({ title: 'Delete this ACL?', action: 'Delete it', children }))) return;
       await needing('Alter', ask(`${await restRoot()}/acls?${new URLSearchParams({ ...rule })}`, 'DELETE'));
       deleted();
     });
   return (
-    <Card title="Permissions">
+    <Card title="ACLs">
       <Problem text={problem} />
       {(known?.rules.length ?? 0) > 0 && (
         <div class="row">
@@ -72,7 +72,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
         </div>
       )}
       <Table
-        heads={['User', 'Permission', 'Operation', 'On', 'From', '']}
+        heads={['User', 'Permission', 'Operation', 'Resource', 'Host', '']}
         rows={found?.slice(0, mostShown).map((rule) => [
           <span class="name">{rule.principal}</span>,
           rule.permission === 'ALLOW' ? <span class="good">allowed</span> : <span class="bad">denied</span>,
@@ -91,18 +91,18 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
             </button>
           </Changes>,
         ])}
-        empty={wanted === '' ? emptyText(known) : 'No permission has this text.'}
+        empty={wanted === '' ? emptyText(known) : 'No matching ACLs.'}
       />
       {(found?.length ?? 0) > mostShown && (
-        <p class="soft">{count(found!.length - mostShown)} more: write a part of the user or resource.</p>
+        <p class="soft">{count(found!.length - mostShown)} more. Filter by user or resource to see them.</p>
       )}
     </Card>
   );
 }
 
 function emptyText(known: Permissions | undefined): string {
-  if (known?.isOpenWithoutRule === true) return 'No permissions yet, so every user may do everything.';
-  return 'No permissions yet, so only super users may do anything.';
+  if (known?.isOpenWithoutRule === true) return 'No ACLs yet, so all users have full access.';
+  return 'No ACLs yet, so only super users have access.';
 }
 
 const resources = Object.entries(aclResource).map(([name, code]) => [constantOf(name), code] as const);
@@ -117,7 +117,7 @@ function NewRule({ added }: { readonly added: () => void }) {
       const rule = ruleIn(form);
       // Other permissions may have come since the page was loaded.
       const warning = warningToAdd(rule, await load());
-      const question = { title: 'Add this permission?', action: 'Add it', children: <p>{warning}</p> };
+      const question = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
       if (warning !== '' && !(await agreed(question))) return;
       await needing('Alter', ask(`${await restRoot()}/acls`, 'POST', rule));
       form.reset();
@@ -126,7 +126,7 @@ function NewRule({ added }: { readonly added: () => void }) {
     }),
   );
   return (
-    <Card title="New permission">
+    <Card title="New ACL">
       <Problem text={problem} />
       <form class="row" onSubmit={submit}>
         <label class="wide">
@@ -147,14 +147,14 @@ function NewRule({ added }: { readonly added: () => void }) {
           </select>
         </label>
         <label>
-          On
+          Resource
           <select name="resource" value={resource} onChange={({ currentTarget }) => setResource(currentTarget.value)}>
             <Words constants={resources.map(([name]) => name)} />
           </select>
         </label>
         {resource !== 'CLUSTER' && <ResourceName />}
         <label>
-          From address
+          Host
           <input name="host" placeholder="everywhere" />
         </label>
         <button type="submit" class="main" disabled={isBusy}>

@@ -22,12 +22,12 @@ const path = '/console/api/quotas';
 const refreshMs = 5000;
 
 const ofClients = {
-  producer_byte_rate: 'Written bytes a second',
-  consumer_byte_rate: 'Read bytes a second',
-  request_percentage: 'Time of a thread, in %',
-  controller_mutation_rate: 'New and deleted partitions a second',
+  producer_byte_rate: 'Produce rate (bytes/s)',
+  consumer_byte_rate: 'Fetch rate (bytes/s)',
+  request_percentage: 'Request time (% of a thread)',
+  controller_mutation_rate: 'Partition mutations per second',
 };
-const ofAddresses = { connection_creation_rate: 'New connections a second' };
+const ofAddresses = { connection_creation_rate: 'Connections per second' };
 const names: Readonly<Record<string, string>> = { ...ofClients, ...ofAddresses };
 
 const types: Readonly<Record<string, string>> = { user: 'User', 'client-id': 'Client id', ip: 'Address' };
@@ -114,7 +114,7 @@ export function Quotas() {
               </div>
             </Changes>,
           ])}
-          empty="No quotas yet: clients use as much as they can."
+          empty="No quotas yet, so clients are not throttled."
         />
       </Card>
     </>

@@ -29,10 +29,10 @@ export function Users() {
   };
   const remove = (name: string) =>
     run(async () => {
-      const children = <p>Programs cannot log in with this name any more.</p>;
+      const children = <p>Clients will no longer be able to authenticate as this user.</p>;
       if (!(await agreed({ title: `Delete the user ${name}?`, action: 'Delete the user', children }))) return;
       await needing('Alter', ask(`${path}?${new URLSearchParams({ name })}`, 'DELETE'));
-      saved(`The user ${name} is deleted.`);
+      saved(`The user ${name} was deleted.`);
     });
   return (
     <>
@@ -41,9 +41,9 @@ export function Users() {
         <UserForm key={chosen ?? ''} name={chosen} saved={saved} cancelled={() => choose(undefined)} />
       </Changes>
       <Done text={done} />
-      <Card title="Users with a password">
+      <Card title="SCRAM users">
         <Table
-          heads={['User', 'Log in with', '']}
+          heads={['User', 'Mechanisms', '']}
           rows={value?.map(({ name, mechanisms }) => [
             <span class="name">{name}</span>,
             mechanisms.join(', '),
@@ -69,7 +69,7 @@ export function Users() {
               </div>
             </Changes>,
           ])}
-          empty="No users yet. They log in with SCRAM, at listeners that use SASL. Users of PLAIN and OAuth are not in this list."
+          empty="No users yet. This list shows SCRAM users, not PLAIN or OAuth users."
         />
       </Card>
     </>
@@ -93,15 +93,15 @@ function UserForm({ name, saved, cancelled }: UserFormProps) {
   const submit = onSubmit((form) =>
     run(async () => {
       const password = textIn(form, 'password');
-      if (password !== textIn(form, 'again')) throw new Error('The two passwords are different.');
+      if (password !== textIn(form, 'again')) throw new Error('The passwords do not match.');
       if (name === undefined) {
         const created = fieldOf(form, 'name');
         const mechanism = fieldOf(form, 'mechanism');
         await needing('Alter', ask(path, 'PUT', { name: created, password, mechanism }));
-        saved(`The user ${created} is created.`);
+        saved(`The user ${created} was created.`);
       } else {
         await needing('Alter', ask(`${path}/password`, 'PUT', { name, password }));
-        saved(`The password of ${name} is changed.`);
+        saved(`The password of ${name} was changed.`);
       }
       form.reset();
     }),
@@ -121,12 +121,12 @@ function UserForm({ name, saved, cancelled }: UserFormProps) {
           <input name="password" type="password" required autocomplete="new-password" />
         </label>
         <label class="wide">
-          Password again
+          Confirm password
           <input name="again" type="password" required autocomplete="new-password" />
         </label>
         {name === undefined && (
           <label>
-            Log in with
+            Mechanisms
             <select name="mechanism">
               <option>SCRAM-SHA-512</option>
               <option>SCRAM-SHA-256</option>

@@ -21,16 +21,16 @@ function skippedText({ skipped }: Replayed): string {
   const named = skipped
     .slice(0, maxNamed)
     .map(({ partition, offset, reason }) => ` ${partition}:${offset}: ${reason}.`);
-  return skipped.length === 0 ? '' : `Skipped: ${countOf(skipped.length, 'letter')}.${named.join('')}`;
+  return skipped.length === 0 ? '' : `Skipped: ${countOf(skipped.length, 'dead letter')}.${named.join('')}`;
 }
 
 async function replay(topic: string, which: object): Promise<string> {
   const outcome = await askReplay(topic, which);
   const { replayed, alreadyReplayed, gone } = outcome;
   return [
-    `Sent back: ${countOf(replayed, 'record')}.`,
-    alreadyReplayed > 0 && `Sent back before: ${countOf(alreadyReplayed, 'record')}.`,
-    gone.length > 0 && `No longer to be found: ${countOf(gone.length, 'record')}.`,
+    `Replayed: ${countOf(replayed, 'record')}.`,
+    alreadyReplayed > 0 && `Already replayed: ${countOf(alreadyReplayed, 'record')}.`,
+    gone.length > 0 && `Not found: ${countOf(gone.length, 'record')}.`,
     skippedText(outcome),
   ]
     .filter(Boolean)
@@ -41,8 +41,8 @@ export async function sendOne(topic: string, letter: Letter): Promise<string> {
   const { partition, offset, retryTopic, source, replayedMs } = letter;
   const again = replayedMs !== null;
   const isAgreed = await agreed({
-    title: again ? 'Send this record back once more?' : 'Send this record back?',
-    action: 'Send it back',
+    title: again ? 'Replay this record again?' : 'Replay this record?',
+    action: 'Replay it',
     children: (
       <p class="name">
         {retryTopic === null
@@ -60,16 +60,16 @@ export async function sendAll(topic: string, group: string): Promise<string> {
   const plan = await askReplay(topic, { ...which, dryRun: true });
   const targets = plan.targets.map((each) => `${each.topic} (${countOf(each.count, 'record')})`);
   const isAgreed = await agreed({
-    title: `Send back all dead letters ${group === '' ? '' : `of ${group} `}in ${topic}?`,
-    action: 'Send them back',
+    title: `Replay all dead letters ${group === '' ? '' : `of ${group} `}in ${topic}?`,
+    action: 'Replay them',
     children: (
       <>
         <p class="name">
           Targets: {targets.join(', ') || 'none'}. {skippedText(plan)}
         </p>
         <p>
-          Those that were sent back before are left out. A record of a share group is written to the end of its topic,
-          where every group gets it again. A record from a retry topic goes back there.
+          Those already replayed are skipped. A share group's record is appended to its source topic, where every group
+          receives it again. A record from a retry topic returns to that topic.
         </p>
       </>
     ),
@@ -79,17 +79,17 @@ export async function sendAll(topic: string, group: string): Promise<string> {
 
 export async function purge(topic: string, onlyReplayed: boolean): Promise<string> {
   const isAgreed = await agreed({
-    title: `Delete ${onlyReplayed ? 'the letters that were sent back' : 'all dead letters'} in ${topic}?`,
+    title: `Delete ${onlyReplayed ? 'the replayed dead letters' : 'all dead letters'} in ${topic}?`,
     action: 'Delete them',
     children: (
       <p>
         {onlyReplayed
-          ? 'In each partition the letters are deleted up to the first one that was not sent back.'
-          : 'The letters of all groups are gone for good, also those that came after this page was shown.'}
+          ? 'In each partition, dead letters are deleted up to the first one that was not replayed.'
+          : 'The dead letters of all groups will be permanently deleted, including any that arrived after this page loaded.'}
       </p>
     ),
   });
   if (!isAgreed) return '';
   const { deleted } = await ask<{ deleted: number }>(`${lettersAddress(topic)}/purges`, 'POST', { onlyReplayed });
-  return `Deleted: ${countOf(deleted, 'letter')}.`;
+  return `Deleted: ${countOf(deleted, 'dead letter')}.`;
 }

@@ -54,7 +54,8 @@ function Contents({ topic, letter: { partition, offset } }: LetterProps) {
   const { value, problem } = useData(() => ask<{ readonly record: Message | null }>(address), [address]);
   if (value === undefined) return problem === '' ? <Loading /> : <Problem text={problem} />;
   const { record } = value;
-  if (record === null) return <p class="soft">The letter has no copy of the record, and its topic has lost it.</p>;
+  if (record === null)
+    return <p class="soft">The dead letter has no copy of the record, and it is no longer in the source topic.</p>;
   return (
     <div class="opened">
       <h4>Key</h4>

@@ -17,12 +17,14 @@ export function DeadLetterTopicsPage() {
       <Problem text={problem} />
       <Card>
         <Table
-          heads={['Topic', '#Letters']}
+          heads={['Topic', '#Dead letters']}
           rows={value?.topics.map((each) => [<NameLink page="dead-letters" name={each.topic} />, count(each.count)])}
-          empty="No topic takes dead letters yet. A topic does if it has errors.deadletterqueue.group.enable=true."
+          empty="No dead-letter topics yet. Create one with errors.deadletterqueue.group.enable=true."
         />
         {value !== undefined && value.denied.length > 0 && (
-          <p class="soft">Left out: {countOf(value.denied.length, 'topic')} whose configuration you may not read.</p>
+          <p class="soft">
+            Hidden: {countOf(value.denied.length, 'topic')} whose configuration you are not authorized to read.
+          </p>
         )}
       </Card>
     </>

@@ -57,7 +57,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
         {problem === '' && <LetterTable topic={topic} letters={value?.letters} button={button} />}
         {value?.next && (
           <button type="button" onClick={() => setSearch({ group, from: value.next! })}>
-            Next letters
+            Next page
           </button>
         )}
       </Card>
@@ -75,7 +75,7 @@ interface TableProps {
 function LetterTable({ topic, letters, button }: TableProps) {
   return (
     <Table
-      heads={['Time', 'Group', 'What failed', '#Deliveries', 'Why', 'Sent back', 'Target', '']}
+      heads={['Time', 'Group', 'Source', '#Deliveries', 'Cause', 'Replayed', 'Target', '']}
       rows={letters?.map((letter) => [
         <Time ms={letter.timestampMs} />,
         letter.group && <NameLink page="groups" name={letter.group} />,
@@ -89,7 +89,7 @@ function LetterTable({ topic, letters, button }: TableProps) {
         </span>,
         <Changes>
           {letter.refusal === null &&
-            button(letter.replayedMs === null ? 'Send back' : 'Send again', () => sendOne(topic, letter))}
+            button(letter.replayedMs === null ? 'Replay' : 'Replay again', () => sendOne(topic, letter))}
         </Changes>,
       ])}
       empty="No dead letters here."
@@ -100,10 +100,10 @@ function LetterTable({ topic, letters, button }: TableProps) {
 function AllLetters({ topic, group, button }: Omit<TableProps, 'letters'> & { readonly group: string }) {
   return (
     <Changes>
-      <Card title="All letters">
+      <Card title="Bulk actions">
         <div class="row">
-          {button(group === '' ? 'Send all back' : 'Send all of this group back', () => sendAll(topic, group), 'main')}
-          {button('Delete what was sent back', () => purge(topic, true))}
+          {button(group === '' ? 'Replay all' : 'Replay all for this group', () => sendAll(topic, group), 'main')}
+          {button('Delete replayed', () => purge(topic, true))}
           {button('Delete all', () => purge(topic, false), 'danger')}
         </div>
       </Card>

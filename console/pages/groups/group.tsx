@@ -93,14 +93,14 @@ function Offsets({ group: { state, members, behind, lags } }: { readonly group: 
     <>
       <Facts
         facts={{
-          'Records behind': <span id="lag">{countOrUnknown(behind)}</span>,
+          Lag: <span id="lag">{countOrUnknown(behind)}</span>,
           Members: members.length,
           State: state,
         }}
       />
       <Card title="Offsets">
         <Table
-          heads={['Topic', 'Partition', '#Behind', '#Offset', '#End', 'Read by']}
+          heads={['Topic', 'Partition', '#Lag', '#Offset', '#End', 'Consumed by']}
           rows={lags.map(({ topic, partition, offset, end, behind: left, member }) => [
             <NameLink page="topics" name={topic} />,
             partition,
@@ -109,7 +109,7 @@ function Offsets({ group: { state, members, behind, lags } }: { readonly group: 
             end === null ? '?' : count(end),
             member === null ? <span class="soft">nobody</span> : <code class="name">{member}</code>,
           ])}
-          empty="The group reads no partition, and has committed no offsets."
+          empty="The group has no assigned partitions or committed offsets."
         />
       </Card>
     </>
@@ -122,7 +122,7 @@ function Members({ group: { type, members } }: { readonly group: GroupDetails })
   return (
     <Card title="Members">
       <Table
-        heads={['Member', 'Client', 'Host', 'Reads', ...moreHeads[type]]}
+        heads={['Member', 'Client', 'Host', 'Assignment', ...moreHeads[type]]}
         rows={members.map(({ memberId, clientId, clientHost, assignment, locked, tasks }) => [
           <code class="name">{memberId}</code>,
           <span class="name">{clientId}</span>,
@@ -139,7 +139,7 @@ function Members({ group: { type, members } }: { readonly group: GroupDetails })
 
 function Rebalances({ group: { rebalances } }: { readonly group: GroupDetails }) {
   return (
-    <Card title="Why it rebalanced">
+    <Card title="Rebalances">
       <Table
         heads={['Time', 'Reason', 'Joined', 'Left', 'Timed out']}
         rows={rebalances
@@ -165,8 +165,8 @@ function DeleteGroup({ name, group: { lags, members } }: { readonly name: string
         action: 'Delete the group',
         children: (
           <p>
-            Its offsets in {countOf(lags.length, 'partition')} of {countOf(topics.size, 'topic')} will be gone. A
-            consumer that uses this group again begins where its own settings say.
+            Its offsets in {countOf(lags.length, 'partition')} of {countOf(topics.size, 'topic')} will be deleted.
+            Consumers that rejoin start according to auto.offset.reset.
           </p>
         ),
       });

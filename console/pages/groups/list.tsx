@@ -20,7 +20,7 @@ const columns: readonly Column<Group>[] = [
     cell: ({ name }) => <NameLink page="groups" name={name} />,
     by: ({ name }) => name,
   },
-  { head: 'Behind', cell: ({ behind }) => countOrUnknown(behind), by: ({ behind }) => behind ?? -1 },
+  { head: 'Lag', cell: ({ behind }) => countOrUnknown(behind), by: ({ behind }) => behind ?? -1 },
   { head: 'Members', cell: ({ members }) => members ?? '?', by: ({ members }) => members ?? -1 },
   { head: 'Topics', cell: ({ topics }) => count(topics), by: ({ topics }) => topics },
   { head: 'State', cell: ({ state }) => state, by: ({ state }) => state },

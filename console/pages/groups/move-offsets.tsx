@@ -37,25 +37,25 @@ export function MoveOffsets({ group, topics, hasMembers, moved }: MoveProps) {
       const plan = (await ask<readonly Planned[]>(groupAddress(group, '/offsets', wanted))).filter(
         ({ from, to }) => from !== to,
       );
-      if (plan.length === 0) throw new Error('The group is already there.');
+      if (plan.length === 0) throw new Error('The group is already at these offsets.');
       if (
         !(await agreed({
-          title: `Set offsets of ${group} in ${topic}?`,
-          action: 'Set them',
+          title: `Reset offsets of ${group} in ${topic}?`,
+          action: 'Reset them',
           children: <Plan plan={plan} />,
         }))
       )
         return;
       const offsets = plan.map(({ partition: each, to }) => ({ partition: each, offset: to }));
       await ask(groupAddress(group, '/offsets'), 'POST', { topic, offsets });
-      setDone(`The offsets of ${countOf(offsets.length, 'partition')} are set.`);
+      setDone(`The offsets of ${countOf(offsets.length, 'partition')} were reset.`);
       moved();
     }),
   );
   return (
-    <Card title="Set offsets">
+    <Card title="Reset offsets">
       {hasMembers && (
-        <p class="soft">Stop its consumers first: offsets can only be set while the group has no members.</p>
+        <p class="soft">Stop its consumers first: offsets can only be reset while the group has no members.</p>
       )}
       <Problem text={problem} />
       <Done text={done} />
@@ -85,7 +85,7 @@ export function MoveOffsets({ group, topics, hasMembers, moved }: MoveProps) {
 function Plan({ plan }: { readonly plan: readonly Planned[] }) {
   return (
     <Table
-      heads={['Partition', '#From', '#To', 'So its consumers']}
+      heads={['Partition', '#From', '#To', 'Consumers will']}
       rows={plan.map(({ partition, from, to }) => [
         partition,
         from === null ? 'none yet' : count(from),

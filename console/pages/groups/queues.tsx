@@ -36,7 +36,7 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
     <>
       <Facts
         facts={{
-          'Records behind': <span id="lag">{total('lag')}</span>,
+          Lag: <span id="lag">{total('lag')}</span>,
           Waiting: total('waiting'),
           Locked: total('locked'),
           Members: members,
@@ -49,11 +49,11 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
           heads={[
             'Topic',
             'Partition',
-            '#Behind',
+            '#Lag',
             '#Waiting',
             '#Locked',
-            '#In a pause',
-            '#To dead letters',
+            '#In backoff',
+            '#Archiving',
             '#Start',
             'Delivered',
           ]}
@@ -61,18 +61,18 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
             <NameLink page="topics" name={topic} />,
             partition,
             ...[lag, waiting, locked, paused, dying].map(known),
-            startOffset === null ? <span class="soft">not begun</span> : count(startOffset),
+            startOffset === null ? <span class="soft">not started</span> : count(startOffset),
             deliveries
               .flatMap((records, times) =>
                 times > 0 && records > 0 ? `${count(records)} ${times === 1 ? 'once' : `${times} times`}` : [],
               )
               .join(', '),
           ])}
-          empty="This share group reads no partition yet."
+          empty="This share group has no partitions yet."
         />
         <p class="soft">
           {deadLetterTopic === null &&
-            'This share group has no topic for dead letters: a record that is rejected or fails too often is dropped.'}
+            'This share group has no dead-letter topic, so a record that is rejected or fails too often is dropped.'}
           {deadLetterTopic && (
             <>
               A record that is rejected or fails too often goes to{' '}

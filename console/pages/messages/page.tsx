@@ -27,9 +27,9 @@ export function Messages({ topic }: { readonly topic: string }) {
         {unfinished !== undefined && (
           <p>
             <button type="button" disabled={isBusy} onClick={goOn}>
-              Go on
+              Continue
             </button>{' '}
-            <span class="soft">{count(unfinished)} records were looked at</span>
+            <span class="soft">{count(unfinished)} records scanned</span>
           </p>
         )}
         {shown !== undefined && shown.length > 0 && (
@@ -51,7 +51,7 @@ export function Messages({ topic }: { readonly topic: string }) {
 }
 
 const places = {
-  last: 'the last ones',
+  last: 'the latest',
   live: 'now on, live',
   earliest: 'the beginning',
   offset: 'an offset',

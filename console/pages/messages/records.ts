@@ -94,7 +94,7 @@ export function useRecords(topic: string): Records {
   const exactly = async ({ partition, offset }: Message): Promise<Message> => {
     const place = new URLSearchParams({ partition: `${partition}`, from: `${offset}`, limit: '1', original: 'true' });
     const [record] = (await ask<Found>(`${address}?${place}`)).records;
-    if (record?.offset !== offset) throw new Error('The record is gone.');
+    if (record?.offset !== offset) throw new Error('The record no longer exists.');
     return record;
   };
   const showLast = (): void => start({ ...wanted.current, from: 'last' });

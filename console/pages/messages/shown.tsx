@@ -79,7 +79,7 @@ function Value({ message, writeAgain }: { readonly message: Message; readonly wr
           <div class="row">
             <Changes>
               <button type="button" onClick={() => writeAgain(message)}>
-                Write it again
+                Produce again
               </button>
             </Changes>
             {keyType === 'text' && <a href={`#${path`/follow/${String(key)}`}`}>Follow this key</a>}

@@ -66,18 +66,18 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
         ...(partition !== '' && { partition_id: Number(partition) }),
       });
       if (answer.error_code !== 200) throw new Refusal(answer.error_code, answer.message ?? '');
-      setDone(`Written to partition ${answer.partition_id} at offset ${answer.offset}.`);
+      setDone(`Produced to partition ${answer.partition_id} at offset ${answer.offset}.`);
       written();
     }),
   );
   return (
-    <Card title="Write a record">
+    <Card title="Produce a record">
       <Problem text={problem} />
       <form ref={place} onSubmit={submit}>
         <div class="row">
           <FormatField
             name="key"
-            label="Key is"
+            label="Key format"
             first={draft ? formatOf(draft.keyType, draft.keySchemaId) : 'STRING'}
           />
           <label class="wide">
@@ -90,7 +90,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
               name="partition"
               type="number"
               min="0"
-              placeholder="by the key"
+              placeholder="by key"
               defaultValue={draft?.partition.toString() ?? ''}
             />
           </label>
@@ -98,7 +98,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
         <div class="row">
           <FormatField
             name="value"
-            label="Value is"
+            label="Value format"
             first={draft ? formatOf(draft.valueType, draft.valueSchemaId) : 'STRING'}
           />
           <label class="wide">
@@ -109,7 +109,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
         <HeaderFields headers={headers} setHeaders={setHeaders} />
         <div class="row">
           <button type="submit" class="main" disabled={isBusy}>
-            Write
+            Produce
           </button>
           <button type="button" onClick={() => setHeaders([...headers, { name: '', value: '' }])}>
             Add a header

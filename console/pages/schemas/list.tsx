@@ -12,7 +12,7 @@ const columns: readonly Column<Schema>[] = [
     cell: ({ subject }) => <NameLink page="schemas" name={subject} />,
     by: ({ subject }) => subject,
   },
-  { head: 'Newest version', cell: ({ version }) => version, by: ({ version }) => version },
+  { head: 'Latest version', cell: ({ version }) => version, by: ({ version }) => version },
   { head: 'Id', cell: ({ id }) => id, by: ({ id }) => id },
   { head: 'Type', cell: ({ schemaType = 'AVRO' }) => schemaType, by: ({ schemaType = 'AVRO' }) => schemaType },
 ];

@@ -37,11 +37,11 @@ export function Course({ topic }: { readonly topic: string }) {
       {value === undefined && problem === '' && <Loading />}
       {value !== undefined && value.atMs.length < 2 && (
         <Card>
-          <p class="soft">Nothing yet: this server looks at its topics every half minute, since it started.</p>
+          <p class="soft">No history yet. This server samples its topics every 30 seconds.</p>
         </Card>
       )}
       {value !== undefined && value.atMs.length >= 2 && <Charts topic={topic} course={value} />}
-      <LeftOut reason="Groups that you may not describe are left out" names={value?.deniedGroups} />
+      <LeftOut reason="Groups that you are not authorized to describe are hidden" names={value?.deniedGroups} />
     </>
   );
 }
@@ -57,21 +57,21 @@ function Charts({ topic, course }: { readonly topic: string; readonly course: To
     <>
       <Chart
         {...shared}
-        title="Records written per second"
+        title="Records produced per second"
         lines={[{ name: 'records', values: written }]}
         show={whole}
       />
       {furthest.length > 0 && (
         <Chart
           {...shared}
-          title={`Records behind${groups.length > mostLines ? `, of the ${mostLines} groups furthest behind` : ''}`}
+          title={`Consumer lag${groups.length > mostLines ? `, top ${mostLines} groups` : ''}`}
           lines={furthest.map(({ name, behind }) => ({ name, values: behind }))}
           show={whole}
         />
       )}
       <Chart
         {...shared}
-        title="Partitions that each node leads"
+        title="Leaders per broker"
         lines={nodes
           .slice(0, mostLines)
           .map(({ node, leads }) => ({ name: node < 0 ? 'no leader' : `node ${node}`, values: leads }))}
@@ -79,7 +79,7 @@ function Charts({ topic, course }: { readonly topic: string; readonly course: To
         isStepped
       />
       <Events course={course} />
-      <p class="soft">This server keeps the last twelve hours in its memory, and forgets them when it stops.</p>
+      <p class="soft">This server keeps twelve hours of history in memory, until it restarts.</p>
     </>
   );
 }
@@ -95,9 +95,9 @@ function Events({ course: { changes, rebalances } }: { readonly course: TopicCou
     ...rebalances.map(({ atMs, group, reason }) => ({ atMs, what: `Group ${group} rebalanced`, text: reason })),
   ].toSorted((a, b) => b.atMs - a.atMs);
   return (
-    <Card title="What happened">
+    <Card title="Events">
       <Table
-        heads={['Time', 'What', 'Why or how']}
+        heads={['Time', 'Event', 'Details']}
         rows={events.slice(0, mostEvents).map(({ atMs, what, text }) => [<Time ms={atMs} />, what, text])}
         empty="No partition changed its leader, and no group rebalanced."
       />

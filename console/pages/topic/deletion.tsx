@@ -29,7 +29,7 @@ export function Deletion({ topic }: { readonly topic: string }) {
       const wanted = new URLSearchParams({ before: placeOf(form) });
       if (fieldOf(form, 'partition') !== '') wanted.set('partition', fieldOf(form, 'partition'));
       const plan = (await ask<readonly Planned[]>(`${address}?${wanted}`)).filter(({ from, to }) => to > from);
-      if (plan.length === 0) throw new Error('There are no records before this place.');
+      if (plan.length === 0) throw new Error('There are no records before this point.');
       const all = plan.reduce((sum, { from, to }) => sum + to - from, 0);
       const isAgreed = await agreed({
         title: `Delete ${countOf(all, 'record')} of ${topic}?`,
@@ -57,7 +57,7 @@ export function Deletion({ topic }: { readonly topic: string }) {
           <p>
             {partitions.some(({ end }) => end === null) &&
               'Some partitions have no leader, so their records are not counted. '}
-            Its {countOf(recordsIn(partitions), 'record')} in {countOf(partitions.length, 'partition')} will be gone.{' '}
+            Its {countOf(recordsIn(partitions), 'record')} in {countOf(partitions.length, 'partition')} will be deleted.{' '}
             {readers.length > 0 && `Groups that read it: ${readers.map(({ name }) => name).join(', ')}.`}
           </p>
         ),

@@ -59,14 +59,14 @@ export function Partitions({ topic }: { readonly topic: string }) {
       )}
       <Card>
         <Table
-          heads={['Partition', 'Leader', 'Replicas', 'In sync', 'Could lead', '#Records', '#First', '#End', '#Size']}
+          heads={['Partition', 'Leader', 'Replicas', 'ISR', 'Eligible leaders', '#Records', '#First', '#End', '#Size']}
           rows={value?.map((each) => rowOf(each))}
           empty=""
         />
         <Changes>
           <form class="row" onSubmit={more}>
             <label>
-              Partitions in all
+              Total partitions
               <input name="count" type="number" min={(value?.length ?? 0) + 1} required />
             </label>
             <button type="submit" disabled={isBusy}>

@@ -22,7 +22,7 @@ export function Readers({ topic }: { readonly topic: string }) {
       <Problem text={problem} />
       <Card title="Groups that read this topic">
         <Table
-          heads={['Group', '#Behind', '#Members', 'State']}
+          heads={['Group', '#Lag', '#Members', 'State']}
           rows={value?.map(({ name, state, members, behind }) => [
             <NameLink page="groups" name={name} />,
             countOrUnknown(behind),

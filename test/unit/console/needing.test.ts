@@ -6,7 +6,7 @@ import { Refusal } from '../../../console/refusal.ts';
 test('a refusal for want of a permission names it, and other refusals keep their text', async () => {
   const refused = (code: number) => needing('Alter', Promise.reject(new Refusal(code, 'the broker’s text')));
   await assert.rejects(refused(40301), {
-    message: /^You may not do this: it needs the permission Alter on the cluster/,
+    message: /^You are not authorized: this needs Alter on the cluster/,
   });
   await assert.rejects(refused(40002), { message: 'the broker’s text' });
   assert.equal(await needing('Alter', Promise.resolve('done')), 'done');

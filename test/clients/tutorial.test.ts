@@ -79,13 +79,13 @@ async function assertWhole({ id }: PageHost): Promise<void> {
   }
 }
 
-step('day 1: one node founds the cluster, and two join it with their votes', async () => {
+step('step 1: one node founds the cluster, and two join it with their votes', async () => {
   assert.match(await page.next(4), new RegExp(`Giving node ${third.id} a vote\\.\nNode ${third.id} votes`));
   client = await connect({ bootstrap: page.bootstrap });
   assert.deepEqual(await voters(), votersOnDisks(three));
 });
 
-step('day 2: a topic is declared and used', async () => {
+step('step 2: a topic is declared and used', async () => {
   assert.match(await page.next(), /retention\.ms: 2592000000[\s\S]*the first order\n$/);
   await using producer = client.producer({ batchBytes: 2000 });
   const value = 'x'.repeat(1000);
@@ -95,12 +95,12 @@ step('day 2: a topic is declared and used', async () => {
   writer = new SteadyWriter(client, 'orders', 12);
 });
 
-step('week 1: dashboards, top and a bundle', async () => {
+step('step 3: dashboards, top and a bundle', async () => {
   assert.match(await page.next(), /orders/);
   assert.ok(readdirSync(join(first.home, 'monitoring')).length > 1 && existsSync(join(first.home, 'bundle.tar.gz')));
 });
 
-step('week 2: a node restarts, and is in sync and leads when the command ends', async () => {
+step('step 4: a node restarts, and is in sync and leads when the command ends', async () => {
   const before = pidOf(second.home, second.id)!;
   assert.match(await page.next(), /Stopping node[\s\S]*Starting node[\s\S]*is back/);
   assert.notEqual(pidOf(second.home, second.id), before);
@@ -126,7 +126,7 @@ step('what would do harm is refused before anything changes', async () => {
   await client.admin.deleteTopic('single');
 });
 
-step('week 3: a new broker is filled, and a plan finds nothing more', async () => {
+step('step 5: a new broker is filled, and a plan finds nothing more', async () => {
   assert.match(
     await page.next(),
     new RegExp(`orders-\\d+ \\(1\\d\\d kB\\) moves from broker \\d+ to broker ${fourth.id}`),
@@ -206,7 +206,7 @@ step(
   },
 );
 
-step('week 3: the broker leaves', async () => {
+step('step 5: the broker leaves', async () => {
   assert.match(
     await page.next(),
     /^Node \d+ will be stopped[\s\S]*Cordoning[\s\S]*Removing the cordon[\s\S]*Stopping node[\s\S]*has left the cluster/m,
@@ -217,7 +217,7 @@ step('week 3: the broker leaves', async () => {
   assert.match(await millrace.run(`node drain ${fourth.id}`, 1), /The cluster has no node/);
 });
 
-step('week 4: while a node is dead no other may restart; it comes back with its partitions and its vote', async () => {
+step('step 6: while a node is dead no other may restart; it comes back with its partitions and its vote', async () => {
   await page.loseDisk(third);
   await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
   await allInformed();
@@ -230,7 +230,7 @@ step('week 4: while a node is dead no other may restart; it comes back with its 
   assert.deepEqual(writer.failures, []);
 });
 
-step('days 29 and 30: a backup under load gives back every record and the offsets of groups', async () => {
+step('steps 7 and 8: a backup under load gives back every record and the offsets of groups', async () => {
   const offsets = await groupOffsets(client, 'billing');
   assert.ok(offsets.length > 0);
   const saved = [...writer.acknowledged];

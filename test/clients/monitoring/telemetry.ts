@@ -19,7 +19,7 @@ test('a node exports its metrics over OTLP, says that the collector refuses them
     ['/v1/metrics', 'application/x-protobuf', 'gzip', `Bearer ${secrets.header}`],
   );
   const shards = readPoints(gunzipSync(body))!.find(({ name }) => name === 'millrace_shards')!;
-  assert.equal(shards.value, 1);
+  assert.equal(shards.value, 2);
   assert.deepEqual(shards.attributes.slice(0, 2), [
     ['service.name', 'millrace'],
     ['service.instance.id', '2'],

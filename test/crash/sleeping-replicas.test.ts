@@ -3,8 +3,6 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '#engine/base/limits.ts';
 import { isTopicMade, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
 import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
@@ -18,6 +16,17 @@ const partitions = 200;
 async function isAllClosed(port: number): Promise<boolean> {
   const shards = (await scrape(port)).samples.filter(({ name }) => name === 'millrace_open_partitions');
   return shards.length > 0 && shards.every(({ value }) => value === 0);
+}
+
+/** A shard writes its gauges together with its idle time. Until it has, they may miss the logs that were just opened. */
+async function untilGaugesAreFresh(port: number): Promise<void> {
+  const idleTimes = async (): Promise<number[]> =>
+    (await scrape(port)).samples.flatMap(({ name, value }) =>
+      name === 'millrace_shard_idle_seconds_total' ? value : [],
+    );
+  const before = await eventually(idleTimes);
+  assert.notEqual(before.length, 0);
+  await until(async () => (await idleTimes()).every((value, shard) => value !== before[shard]), 'the gauges are fresh');
 }
 
 test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake with the next', async (t) => {
@@ -44,8 +53,7 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
     }
   };
   const untilAsleep = async (): Promise<void> => {
-    // Gauges are written once a pulse, so at first they may not count the logs that were just opened.
-    await sleep(2 * limits.pulseIntervalMs);
+    await Promise.all(ports.map(untilGaugesAreFresh));
     const isInSync = async () => (await viewTopic(nodes, topic)).filter(({ isr }) => isr.length === 3).length;
     await until(async () => (await isInSync()) === partitions, 'all replicas are in sync');
     for (const port of ports) await eventually(() => isAllClosed(port), 'no partition is open');

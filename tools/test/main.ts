@@ -6,7 +6,8 @@
  *
  * It ends with the totals, and after a run of many files names those that took longest. `--record` writes down what each
  * file cost, for the choice and order of later runs. With MILLRACE_REQUIRE_PEERS=1 a test that lacks Java or kcat fails
- * instead of being skipped. After a run without a filter, a few files that failed are run once more, alone.
+ * instead of being skipped. After a run without a filter, a few files that failed are run once more, alone. The run
+ * fails even if they pass then.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -17,7 +18,7 @@ import { readFileCosts, writeFileCosts } from './file-costs.ts';
 import type { Outcome } from './outcome.ts';
 import { runFiles } from './run-files.ts';
 import { Schedule } from './schedule.ts';
-import { chanceFailures, filesToRunAgain, joined, totals } from './second-run.ts';
+import { chanceFailures, filesToRunAgain, totals } from './second-run.ts';
 import { expectedMinutes, filesNeedingPrograms, type Selection, selectFiles } from './selection.ts';
 
 const { positionals: filters, values: flags } = parseArgs({
@@ -47,7 +48,7 @@ function select(): string[] {
     return all.filter((file) => file.startsWith('test/unit/') && (costs.get(file)?.wallSeconds ?? 0) <= quickSeconds);
   }
   const named = all.filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
-  return named.filter((file) => (flags.long ? hasLongForm(file) : !isLongOnly(file)));
+  return flags.long ? named.filter(hasLongForm) : named;
 }
 
 /** Says what a run without a filter takes and how long that lasts; returns the files. */
@@ -69,12 +70,8 @@ function nameRest({ needingPrograms, long }: Selection): void {
   );
 }
 
-function isLongOnly(file: string): boolean {
-  return file.endsWith('.long.test.ts');
-}
-
 function hasLongForm(file: string): boolean {
-  return isLongOnly(file) || readFileSync(join(repositoryRoot, file), 'utf8').includes('/support/nodes/run-length.ts');
+  return readFileSync(join(repositoryRoot, file), 'utf8').includes('/support/nodes/run-length.ts');
 }
 
 /** Where the time of a long run went. */
@@ -94,21 +91,13 @@ const matching = select();
 const selection = filters.length === 0 && !flags.long ? selectFiles(matching, filesNeedingPrograms(), costs) : null;
 const files = selection === null ? matching : announce(matching, selection);
 if (files.length === 0) process.stderr.write(`No file of tests matches: ${filters.join(' ')}\n`);
-const first = await runFiles(new Schedule(files, costs, processors));
-let outcomes = first;
-if (files.length > fewFiles) nameSlowest(first);
-if (filters.length === 0) {
-  const again = filesToRunAgain(first);
-  if (again.length > 0) {
-    process.stdout.write(`\nOnce more, alone: ${again.join(' ')}\n`);
-    const second = await runFiles(new Schedule(again, costs, processors, 1));
-    process.stdout.write(
-      chanceFailures(first, second)
-        .map((line) => `passed only when alone: ${line}\n`)
-        .join(''),
-    );
-    outcomes = joined(first, second);
-  }
+const outcomes = await runFiles(new Schedule(files, costs, processors));
+if (files.length > fewFiles) nameSlowest(outcomes);
+const again = filters.length === 0 ? filesToRunAgain(outcomes) : [];
+if (again.length > 0) {
+  process.stdout.write(`\nOnce more, alone, as a diagnosis: ${again.join(' ')}\n`);
+  const second = await runFiles(new Schedule(again, costs, processors, 1));
+  for (const line of chanceFailures(outcomes, second)) process.stdout.write(`flaky, passed only when alone: ${line}\n`);
 }
 // What the long forms cost says nothing about the short ones.
 if (flags.record && !flags.long) writeFileCosts(outcomes);

@@ -1,7 +1,6 @@
 /**
- * Tests that drive real nodes, clocks and sockets may lose a race on a machine that is busy with other tests. What fails
- * in a run of everything is run once more, with the machine to itself: what is broken fails again, for no test draws its
- * cases anew.
+ * After a full run, the few files that failed are run once more, alone. That tells a race from a test that always fails.
+ * It is only a diagnosis: the first run decides the exit code.
  */
 import type { Counts, Outcome } from './outcome.ts';
 
@@ -12,12 +11,6 @@ const mostFiles = 3;
 export function filesToRunAgain(outcomes: readonly Outcome[]): readonly string[] {
   const failed = outcomes.filter(({ failures }) => failures.length > 0).map(({ file }) => file);
   return failed.length <= mostFiles ? failed : [];
-}
-
-/** The outcomes of `first`, and for files that ran again those of `second`. */
-export function joined(first: readonly Outcome[], second: readonly Outcome[]): readonly Outcome[] {
-  const again = new Set(second.map(({ file }) => file));
-  return [...first.filter(({ file }) => !again.has(file)), ...second];
 }
 
 /** Totals in the form of node:test's own. */
@@ -32,7 +25,7 @@ export function totals(outcomes: readonly Outcome[]): string {
     .join('');
 }
 
-/** One line for each test that failed first and passed then: somebody should see to it. */
+/** One line for each test that failed first and then passed. */
 export function chanceFailures(first: readonly Outcome[], second: readonly Outcome[]): readonly string[] {
   return second.flatMap(({ file, failures }) =>
     (first.find((outcome) => outcome.file === file)?.failures ?? [])

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Counts, Outcome } from '../../../../tools/test/outcome.ts';
-import { chanceFailures, filesToRunAgain, joined, totals } from '../../../../tools/test/second-run.ts';
+import { chanceFailures, filesToRunAgain, totals } from '../../../../tools/test/second-run.ts';
 
 function outcome(file: string, passed: number, ...failures: string[]): Outcome {
   const counts: Counts = { tests: passed + failures.length, suites: 0, passed, cancelled: 0, skipped: 0, todo: 0 };
@@ -15,9 +15,9 @@ test('a few files that failed are run again, and many are not', () => {
   assert.deepEqual(filesToRunAgain([...failed, outcome('e', 0, 'y')]), []);
 });
 
-test('files that ran again count as they ended, and what passed by then is named', () => {
+test('tests that passed only in the second run are named, and still count as failed', () => {
   const first = [outcome('a', 3, 'slow', 'wrong'), outcome('b', 2)];
   const second = [outcome('a', 4, 'wrong')];
-  assert.match(totals(joined(first, second)), /^ℹ tests 7\nℹ suites 0\nℹ pass 6\nℹ fail 1\n/);
+  assert.match(totals(first), /^ℹ tests 7\nℹ suites 0\nℹ pass 5\nℹ fail 2\n/);
   assert.deepEqual(chanceFailures(first, second), ['a: slow']);
 });

@@ -1,16 +1,18 @@
 /**
  * Compiles the C files for every system that prebuilt/ has a folder for; to be run after a change to one of them, and
- * its products committed with the change. `--check` only tells whether that was forgotten.
+ * its products committed with the change. `--check` only tells whether that was forgotten. `--verify`
+ * compiles them for this system, and fails unless the result equals the committed files byte for byte.
  *
  * The compiler is zig's, which has the headers and libraries of all these systems. It comes from PyPI, so Python is
  * needed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { homedir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { prebuiltFolder } from './prebuilt-folder.ts';
 
 const names = [
   'records',
@@ -83,9 +85,9 @@ function installZig(): string {
 }
 
 /** False if the file was refused; the compiler has said why. */
-function compile(python: string, name: string, folder: keyof typeof targets): boolean {
-  mkdirSync(join(products, folder), { recursive: true });
-  const files = ['-s', '-I', headers(), '-o', join(products, folder, `${name}.node`), `${name}.c`];
+function compile(python: string, name: string, folder: keyof typeof targets, root = products): boolean {
+  mkdirSync(join(root, folder), { recursive: true });
+  const files = ['-s', '-I', headers(), '-o', join(root, folder, `${name}.node`), `${name}.c`];
   const { status } = spawnSync(python, ['-m', 'ziglang', 'cc', '-target', targets[folder], ...flags, ...files], {
     cwd: import.meta.dirname,
     stdio: 'inherit',
@@ -114,7 +116,26 @@ function check(): void {
   }
 }
 
+function verify(): void {
+  if (!Object.hasOwn(targets, prebuiltFolder)) throw new Error(`there are no prebuilt files for ${prebuiltFolder}`);
+  const python = installZig();
+  const scratch = mkdtempSync(join(tmpdir(), 'millrace-natives-'));
+  try {
+    for (const name of names) {
+      const file = join(prebuiltFolder, `${name}.node`);
+      const isSame =
+        compile(python, name, prebuiltFolder as keyof typeof targets, scratch) &&
+        readFileSync(join(scratch, file)).equals(readFileSync(join(products, file)));
+      if (!isSame) process.exitCode = 1;
+      process.stdout.write(`native-bindings/prebuilt/${file} ${isSame ? 'equals' : 'DIFFERS from'} a fresh build\n`);
+    }
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
 if (import.meta.main) {
   if (process.argv.includes('--check')) check();
+  else if (process.argv.includes('--verify')) verify();
   else build();
 }

@@ -1,3 +1,5 @@
+import { type TestContext, test } from 'node:test';
+
 /**
  * `npm run test:long` runs the long form of tests that are long by nature: more seeds, states and rounds. It takes the
  * files that import this one.
@@ -6,4 +8,9 @@ export const isLongRun = process.env.MILLRACE_LONG_TESTS === '1';
 
 export function byLength<T>(short: T, long: T): T {
   return isLongRun ? long : short;
+}
+
+/** A test that only the long form has. Its file must have another test that always runs. */
+export function longTest(title: string, body: (t: TestContext) => Promise<void>): void {
+  if (isLongRun) test(title, body);
 }

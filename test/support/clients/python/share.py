@@ -1,4 +1,4 @@
-"""Works off a queue with librdkafka: BOOTSTRAP TOPIC COUNT. See share-clients.long.test.ts for what a job says."""
+"""Works off a queue with librdkafka: BOOTSTRAP TOPIC COUNT. See share-clients.test.ts for what a job says."""
 import sys
 
 from confluent_kafka import AcknowledgeType, ShareConsumer

@@ -1,4 +1,4 @@
-// Works off a queue with franz-go: BOOTSTRAP TOPIC COUNT. See share-clients.long.test.ts for what a job says.
+// Works off a queue with franz-go: BOOTSTRAP TOPIC COUNT. See share-clients.test.ts for what a job says.
 package main
 
 import (

@@ -1,4 +1,5 @@
 /** One broker of Apache Kafka with its LocalTieredStorage and one of Millrace share a tier, and take turns as leader. */
+
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -12,6 +13,7 @@ import * as records from '../../engine/remote/metadata-records.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
+import { byLength, isLongRun } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { until } from '../support/nodes/until.ts';
@@ -91,7 +93,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   const topic = new TieredTopic(client, 'shared', store);
   // A broker that gets the partition anew has to begin from what the other has tiered.
   const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
-  for (const replicas of turns) {
+  for (const replicas of turns.slice(0, byLength(3, turns.length))) {
     await place(client, 'shared', replicas);
     await topic.write(500);
     await topic.leftDisk();
@@ -99,8 +101,8 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
     t.diagnostic(`${topic.writtenCount} records are read from the tier by broker ${replicas[0]}`);
   }
   for (const [leader, offset] of [
-    [apache, 1200],
-    [ours, 2200],
+    [apache, byLength(700, 1200)],
+    [ours, byLength(1200, 2200)],
   ]) {
     await place(client, 'shared', [leader, 3 - leader]);
     await client.admin.deleteRecords([{ topic: 'shared', partition: 0, offset }]);
@@ -109,6 +111,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   }
   const all = [ours, apache].flatMap((id) => [0, 1, 2, 3].map((state) => `${id}:${state}`));
   assert.deepEqual([...(await compareRecords(client))].sort(), all);
+  if (!isLongRun) return;
 
   // What Millrace does to keep the topic small: it writes the segments again, and deletes the records before.
   const segments = await topic.segments();

@@ -1,4 +1,5 @@
 /** Transactions with franz-go and sarama. Compiling these two takes most of the time. */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -6,6 +7,7 @@ import { connect } from '../../client/client.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
+import { longTest } from '../support/nodes/run-length.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
@@ -41,7 +43,7 @@ test('franz-go copies records in transactions, and aborts some of them', async (
   assert.deepEqual(await committed(broker, 'target'), numbers);
 });
 
-test('readers see no transaction that sarama aborts', async (t) => {
+longTest('readers see no transaction that sarama aborts', async (t) => {
   if (findProgram('go') === null) return void skipForWant(t, 'Go');
   await using broker = await startBroker({ topics: ['target'] });
   await run(t, 'sarama', [broker.address, 'target', String(numbers.length)]);

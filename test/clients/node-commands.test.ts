@@ -1,4 +1,5 @@
 /** `millrace balance` and `node` where the first month does not lead: Apache Kafka's brokers, voters that leave, supervisors. */
+
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
+import { isLongRun, longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -53,7 +55,7 @@ async function voterIds(client: Client): Promise<number[]> {
   return members.flatMap(({ id, role }) => (role === 'observer' ? [] : id)).sort();
 }
 
-test("Apache Kafka's brokers are measured, throttled, filled and drained", async (t) => {
+longTest("Apache Kafka's brokers are measured, throttled, filled and drained", async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = { 'replica.fetch.max.bytes': '20000', 'offsets.topic.replication.factor': '1' };
   const members = [
@@ -121,16 +123,19 @@ test('under a supervisor, voters restart in turn, are replaced, and leave dead o
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
-  const active = (await describeMembers((key, request) => client.call(key, request))).find(
-    ({ role }) => role === 'active',
-  )!.id;
+  // The short form leaves the rolling restart to first-month.test.ts.
+  if (isLongRun) {
+    const active = (await describeMembers((key, request) => client.call(key, request))).find(
+      ({ role }) => role === 'active',
+    )!.id;
 
-  await millrace.run(`node restart --all ${stopWith} ${startWith}`);
-  const order = [...[1, 2, 3, 4, 5].filter((id) => id !== active), active];
-  assert.deepEqual(
-    done,
-    order.flatMap((id) => [`stop ${id}`, `start ${id}`]),
-  );
+    await millrace.run(`node restart --all ${stopWith} ${startWith}`);
+    const order = [...[1, 2, 3, 4, 5].filter((id) => id !== active), active];
+    assert.deepEqual(
+      done,
+      order.flatMap((id) => [`stop ${id}`, `start ${id}`]),
+    );
+  }
 
   await client.admin.createTopic({ name: 'single', partitions: 4, replicationFactor: 1 });
   await cluster.informed();

@@ -1,6 +1,8 @@
 /** Short runs with nodes of Apache Kafka, whose starts take most of the time. */
+
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { assertGood, short } from './assert-good.ts';
 import { runChaos } from './chaos.ts';
@@ -10,13 +12,12 @@ test('a quorum of two nodes of Apache Kafka and one of ours loses nothing under 
 }, async (t) => {
   if (!requireApacheKafka(t)) return;
   const programs = ['millrace', 'apache', 'apache'] as const;
-  const only = ['kill-leader', 'kill-controller', 'pause', 'isolate'];
+  const only = byLength(['pause', 'isolate'], ['kill-leader', 'kill-controller', 'pause', 'isolate']);
   assertGood(await runChaos({ ...short, programs, seed: 2, directory: tempDirFor(t), only }));
 });
 
-test('the harness finds nothing wrong with three nodes of Apache Kafka', {
-  skip: process.platform !== 'linux',
-}, async (t) => {
+longTest('the harness finds nothing wrong with three nodes of Apache Kafka', async (t) => {
+  if (process.platform !== 'linux') return t.skip();
   if (!requireApacheKafka(t)) return;
   const only = ['kill-leader', 'isolate-controller', 'pause', 'resets'];
   assertGood(await runChaos({ ...short, programs: ['apache'], seed: 1, directory: tempDirFor(t), only }));

@@ -1,19 +1,25 @@
 /** The builds that take long: the Dockerfile from the sources, and the files for the other processor. */
+
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
-import { makeInstallation } from '../../tools/release/installation.ts';
+import { makeInstallation, nodeInInstallation } from '../../tools/release/installation.ts';
 import { runProgram } from '../../tools/release/run-program.ts';
 import { makeSingleFile } from '../../tools/release/single-file.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
+import { longTest } from '../support/nodes/run-length.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { buildAndUnpack, importRoot, requireImage, runImage } from './shipped/built-image.ts';
 import { sharedDist } from './shipped/installation.ts';
 import { makeLocalDebian } from './shipped/local-debian.ts';
 import { StartedProgram } from './shipped/started-program.ts';
+
+/** The field of an ELF header that names the processor, and its value for arm64. */
+const elfMachineAt = 18;
+const elfAarch64 = 183;
 
 /** Stands in for Node's image: Debian with this machine's Node and npm, which asks the registry that it asks here. */
 function nodeImage(storage: string): string {
@@ -30,7 +36,7 @@ function nodeImage(storage: string): string {
   return importRoot(storage, root, 'local-node', variables);
 }
 
-test('the Dockerfile builds an image that serves, from the sources alone', async (t) => {
+longTest('the Dockerfile builds an image that serves, from the sources alone', async (t) => {
   if (!requireImage(t)) return;
   const storage = tempDirFor(t);
   const base = nodeImage(storage);
@@ -45,7 +51,17 @@ test('the Dockerfile builds an image that serves, from the sources alone', async
   assert.equal(await node.stop(), 0);
 });
 
-test('the single file for arm64 serves with its native code, under an emulator', async (t) => {
+test('the installation for arm64 has Node and all native code for that processor', (t) => {
+  const installation = join(tempDirFor(t), 'installation');
+  makeInstallation(installation, 'arm64', sharedDist());
+  const programs = [nodeInInstallation, ...globSync('*/**/*.node', { cwd: installation })];
+  assert.ok(programs.some((path) => path.includes('prebuilt')) && programs.some((path) => path.includes('zstd')));
+  for (const path of programs) {
+    assert.equal(readFileSync(join(installation, path)).readUInt16LE(elfMachineAt), elfAarch64, path);
+  }
+});
+
+longTest('the single file for arm64 serves with its native code, under an emulator', async (t) => {
   const libraries = '/usr/aarch64-linux-gnu';
   if (findProgram('qemu-aarch64') === null || !existsSync(join(libraries, 'lib/libatomic.so.1'))) {
     skipForWant(t, 'qemu-user with libstdc++6-arm64-cross and libatomic1-arm64-cross');

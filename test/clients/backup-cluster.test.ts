@@ -1,4 +1,5 @@
 /** Backups of several brokers whose leaders change, of tiered storage in a real S3 server, and of Apache Kafka. */
+
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
+import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { startS3Server } from '../support/nodes/s3-server.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -74,7 +76,7 @@ test('a backup goes on when the leader dies, and drops what an unclean election 
 
 test('transactions over three brokers are whole', async (t) => {
   const { cluster } = await threeNodes(t);
-  await transactionsAreWhole(() => connect({ bootstrap: cluster.bootstrap() }), 30);
+  await transactionsAreWhole(() => connect({ bootstrap: cluster.bootstrap() }), byLength(3, 30));
 });
 
 test('the S3 server copies tiered segments, and the backup outlives their topic', async (t) => {
@@ -131,7 +133,7 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   assert.equal(labelsIn((await readPartitions(place, await place.manifest(created.id), 'old'))[0]!), expected);
 });
 
-test("a backup of Apache Kafka has its log's bytes, and the indexes that its broker wrote", async (t) => {
+longTest("a backup of Apache Kafka has its log's bytes, and the indexes that its broker wrote", async (t) => {
   if (findProgram('java') === null) return void skipForWant(t, 'java');
   const properties = { 'offsets.topic.replication.factor': '1' };
   const cluster = await TestCluster.start([{ id: 1, of: 'apache', properties }], t);

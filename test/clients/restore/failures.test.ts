@@ -1,4 +1,5 @@
 /** Restores into three nodes whose leaders are killed, and into Apache Kafka, which must refuse them. */
+
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
 import { MillraceHere } from '../../support/clients/millrace-here.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
+import { byLength, isLongRun, longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -16,6 +18,8 @@ import * as scene from './scene.ts';
 const tier = tempDirFor({ after });
 const place = join(tier, 'backups');
 const first = (topic: string) => ({ topic, partition: 0 });
+/** Scales the size of the source topic and of its backup. */
+const recordBytes = byLength(30_000, 300_000);
 const ends: (() => Promise<void>)[] = [];
 let cluster: TestCluster;
 let client: Client;
@@ -54,15 +58,16 @@ before(async () => {
     await history.write(20);
     await history.endAll();
     for (let count = 0; count < 30; count++)
-      await scene.produce(client, first('source'), scene.batchOf([`${count}`.repeat(300_000)]));
+      await scene.produce(client, first('source'), scene.batchOf([`${count}`.repeat(recordBytes)]));
     // The next records get another leader epoch.
+    if (!isLongRun && round > 0) continue;
     const leader = cluster.node(await leaderOf('source'));
     await leader.stop();
     await leader.start();
     await allInSync('source');
   }
   await client.admin.deleteRecords([{ ...first('source'), offset: 5 }]);
-  await millrace.run(`backup create --to ${place} --segment-size 2MB`);
+  await millrace.run(`backup create --to ${place} --segment-size ${byLength('200kB', '2MB')}`);
   stored = await scene.storedOf(client, first('source'));
   committed = await scene.committedOf(client, first('source'));
 });
@@ -72,12 +77,13 @@ after(async () => {
   for (const end of ends) await end();
 });
 
-/** Each node leads once, and must then serve what the source has. */
+/** Each node leads once (two of them in the short form), and must then serve what the source has. */
 async function checkEachLeader(topic: string): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await allInSync(topic);
     assert.deepEqual(await scene.storedOf(client, first(topic)), stored);
     assert.deepEqual(await scene.committedOf(client, first(topic)), committed);
+    if (!isLongRun && round === 1) return;
     const leader = cluster.node(await leaderOf(topic));
     await leader.kill();
     await leader.start();
@@ -100,7 +106,7 @@ test('a restore goes on after a kill of the leader, between two runs and within 
   const { printed, ended } = millrace.begin(line);
   const sizeBytes = () =>
     globSync(join(leader.directory, 'copied-0/*.log')).reduce((sum, each) => sum + statSync(each).size, 0);
-  await until(() => sizeBytes() > 15_000_000);
+  await until(() => sizeBytes() > 50 * recordBytes);
   await leader.kill();
   assert.equal(await ended, 0, printed.text);
   await leader.start();
@@ -129,40 +135,52 @@ test('a note tells of fewer replicas than the default, and --replication-factor 
   assert.equal((await client.admin.topic('triple')).partitions[0]!.replicas.length, 3);
 });
 
-test("Apache Kafka's consumer goes on where its group was, and reads the same from both kinds of restore", async (t) => {
-  if (!requireApacheKafka(t)) return;
-  const tools = new ApacheTools();
-  t.after(() => tools.close());
-  const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
-  const read = async (topic: string, most: number) => {
-    const shown = [
-      'print.partition=true',
-      'print.offset=true',
-      'print.timestamp=true',
-      'print.epoch=true',
-      'print.value=false',
-    ];
-    const printed = await tools.output(tool.consoleConsumer, [
-      ...['--bootstrap-server', cluster.bootstrap(), '--topic', topic, '--group', 'java', '--max-messages', `${most}`],
-      ...['--from-beginning', '--isolation-level', 'read_committed'],
-      ...shown.flatMap((each) => ['--formatter-property', each]),
-    ]);
-    return printed.trim().split('\n').sort();
-  };
-  await read('source', 40);
-  await millrace.run(`backup create --to ${place}`);
-  const rest = await read('source', count - 40);
-  assert.equal(rest.length, count - 40);
-  for (const [name, way] of [
-    ['java-copied', '--copy'],
-    ['java-borrowed', ''],
-  ]) {
-    await millrace.run(`backup restore --from ${place} --topics source --as ${name} ${way}`);
-    assert.deepEqual(await read(name!, count - 40), rest);
-  }
-});
+longTest(
+  "Apache Kafka's consumer goes on where its group was, and reads the same from both kinds of restore",
+  async (t) => {
+    if (!requireApacheKafka(t)) return;
+    const tools = new ApacheTools();
+    t.after(() => tools.close());
+    const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
+    const read = async (topic: string, most: number) => {
+      const shown = [
+        'print.partition=true',
+        'print.offset=true',
+        'print.timestamp=true',
+        'print.epoch=true',
+        'print.value=false',
+      ];
+      const printed = await tools.output(tool.consoleConsumer, [
+        ...[
+          '--bootstrap-server',
+          cluster.bootstrap(),
+          '--topic',
+          topic,
+          '--group',
+          'java',
+          '--max-messages',
+          `${most}`,
+        ],
+        ...['--from-beginning', '--isolation-level', 'read_committed'],
+        ...shown.flatMap((each) => ['--formatter-property', each]),
+      ]);
+      return printed.trim().split('\n').sort();
+    };
+    await read('source', 40);
+    await millrace.run(`backup create --to ${place}`);
+    const rest = await read('source', count - 40);
+    assert.equal(rest.length, count - 40);
+    for (const [name, way] of [
+      ['java-copied', '--copy'],
+      ['java-borrowed', ''],
+    ]) {
+      await millrace.run(`backup restore --from ${place} --topics source --as ${name} ${way}`);
+      assert.deepEqual(await read(name!, count - 40), rest);
+    }
+  },
+);
 
-test('Apache Kafka refuses a restore before anything is written', async (t) => {
+longTest('Apache Kafka refuses a restore before anything is written', async (t) => {
   if (!requireApacheKafka(t)) return;
   const apache = await TestCluster.start([{ id: 1, of: 'apache' }], t);
   const printed = await new MillraceHere(apache.bootstrap()).run(`backup restore --from ${place}`, 1);

@@ -1,4 +1,5 @@
 /** Apache Kafka as a follower of a partition with delayed records. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,11 +9,12 @@ import { readStored } from '../../client/read-stored.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
+import { isLongRun } from '../support/nodes/run-length.ts';
 import { until } from '../support/nodes/until.ts';
 
 const [ours, apache] = [1, 2];
 
-test('a follower of Apache Kafka has the same bytes, also after it has recovered its log', async (t) => {
+test('a follower of Apache Kafka has the same bytes, in the long form also after it has recovered its log', async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [{ id: ours }, { id: apache, of: 'apache', roles: 'broker' }] as const;
   const cluster = await TestCluster.start(members, t);
@@ -43,6 +45,7 @@ test('a follower of Apache Kafka has the same bytes, also after it has recovered
     assert.ok(file(apache).equals(file(ours)));
   };
   await sendAndCompare();
+  if (!isLongRun) return;
   // Its recovery checks every batch.
   await cluster.node(apache).kill();
   await cluster.node(apache).start();

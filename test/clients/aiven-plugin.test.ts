@@ -1,0 +1,55 @@
+// Aiven's plugin is not on Maven Central. MILLRACE_AIVEN_CLASSPATH names its jars and those of Kafka that it needs.
+// Without it, and in the short form, the same cases run with Millrace on both sides.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
+import { compareBothWays, type Keys } from '../support/apache/storage-manager.ts';
+import { byLength, isLongRun } from '../support/nodes/run-length.ts';
+import { startS3Server } from '../support/nodes/s3-server.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { aivenDirectoryKeys, aivenVariants } from '../support/samples/aiven-keys.ts';
+import { assertStored, bareSegment, type Sample, sampleSegment } from '../support/samples/tiered-segments.ts';
+import { keysIn } from '../support/worlds/store-contract.ts';
+
+const classpath = process.env.MILLRACE_AIVEN_CLASSPATH ?? '';
+const hasPlugin = isLongRun && classpath !== '';
+const what = hasPlugin
+  ? "Aiven's plugin and Millrace read and delete each other's segments"
+  : "Millrace reads and deletes its segments in Aiven's layout";
+
+async function check(cases: readonly [Keys, Sample][]): Promise<void> {
+  if (hasPlugin) return compareBothWays(classpath, cases);
+  for (const [keys, { segment, content }] of cases) {
+    const [writer, reader] = [1, 2].map(() => openSegmentStore(new Map(Object.entries(keys)), {}));
+    const stored = { ...segment, customMetadata: await writer.copy(segment, content) };
+    await assertStored(reader, { content, segment: stored });
+    await reader.delete(stored);
+    assert.deepEqual(await keysIn(reader.objects), []);
+  }
+}
+
+test(`${what} in a directory`, async (t) => {
+  const samples = [bareSegment('a', 70), bareSegment('b', 1000), sampleSegment('c', 3000), sampleSegment('d', 54_321)];
+  const cases = Object.values(aivenVariants).flatMap((keys) =>
+    samples.map((sample): [Keys, Sample] => [{ ...aivenDirectoryKeys(tempDirFor(t)), ...keys }, sample]),
+  );
+  await check(cases);
+});
+
+test(`${what} in S3`, async (t) => {
+  const server = await startS3Server(t);
+  if (server === null) return;
+  t.after(() => server.stop());
+  const own = {
+    'rsm.config.chunk.size': `${4 << 20}`,
+    'rsm.config.storage.s3.multipart.upload.part.size': `${5 << 20}`,
+    'rsm.config.storage.s3.path.style.access.enabled': 'true',
+    'rsm.config.storage.s3.legacy.md5.plugin.enabled': 'true',
+  };
+  const sample = sampleSegment('a', byLength(6_000_000, 22_000_000));
+  const cases: [Keys, Sample][] = [];
+  for (const keys of Object.values(aivenVariants)) {
+    cases.push([{ ...server.brokerProperties(await server.newBucket()), ...keys, ...own }, sample]);
+  }
+  await check(cases);
+});

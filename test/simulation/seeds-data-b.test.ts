@@ -1,0 +1,9 @@
+import { test } from 'node:test';
+import { byLength } from '../support/nodes/run-length.ts';
+import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { range } from './run-seeds.ts';
+
+const last = byLength(104, 200);
+
+test(`what is acknowledged by brokers is readable for ever: seeds 101 to ${last}`, (t) =>
+  assertSeedsHold(t, range(101, last), { withData: true }));

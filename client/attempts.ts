@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { KafkaError, NoAnswer, type NoAnswerReason } from './errors.ts';
+import { KafkaError, NoAnswer } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
 
 /** A fifth more or less, so that many clients do not come back at the same moment. */
@@ -73,11 +73,8 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** After these errors the request may have been carried out, and a second try may succeed. */
-const mayPass: ReadonlySet<NoAnswerReason> = new Set(['disconnected', 'timeout']);
-
 function isWorthAnother(error: unknown, isRepeatable: boolean): boolean {
   if (error instanceof KafkaError) return error.isRetriable;
   if (!(error instanceof NoAnswer)) return false;
-  return error.reason === 'unreachable' || (isRepeatable && mayPass.has(error.reason));
+  return error.reason === 'unreachable' || (isRepeatable && error.isCutOff);
 }

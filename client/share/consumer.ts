@@ -3,8 +3,9 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { Attempts } from '../attempts.ts';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';
-import { KafkaError, NoAnswer } from '../errors.ts';
+import { NoAnswer } from '../errors.ts';
 import type { PollOptions } from '../reader.ts';
+import { isRetriable } from '../with-retries.ts';
 import type { LockedRecord, RecordLock } from './locked-records.ts';
 import { type SharedPartition, ShareMember } from './member.ts';
 import { type SessionOwner, type ShareFetchSettings, ShareSession, sharedPartitionKey } from './session.ts';
@@ -292,7 +293,7 @@ export class ShareConsumer implements AsyncDisposable {
     this.cluster.forgetTopic(partition.topic);
     partition.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
     try {
-      if (!mayPass(error, partition.attempts)) this.fail(error);
+      if (!isRetriable(error, [errorCode.CORRUPT_MESSAGE])) this.fail(error);
       await partition.attempts.another();
     } catch (closed) {
       this.fail(closed);
@@ -300,11 +301,4 @@ export class ShareConsumer implements AsyncDisposable {
     partition.isBusy = false;
     this.wake();
   }
-}
-
-function mayPass(error: unknown, attempts: Attempts): boolean {
-  if (!(error instanceof KafkaError)) return attempts.areOfUse(error, true);
-  return (
-    error.code === errorCode.BROKER_NOT_AVAILABLE || (error.isRetriable && error.code !== errorCode.CORRUPT_MESSAGE)
-  );
 }

@@ -1,3 +1,4 @@
+import { countdown } from '../base/countdown.ts';
 import { groupLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
 import type { GroupCall, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
@@ -79,11 +80,7 @@ export function callByPartition<C extends GroupCall>(
 ): void {
   const count = groupPartitionCount(services);
   const byPartition = Map.groupBy(groupIds, (id) => (count === 0 ? -1 : partitionOfGroup(id, count)));
-  let left = byPartition.size + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) done();
-  };
+  const one = countdown(byPartition.size, done);
   for (const [partition, ids] of byPartition) {
     let from = 0;
     repeat((again) => {
@@ -99,5 +96,4 @@ export function callByPartition<C extends GroupCall>(
       });
     });
   }
-  one();
 }

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { PartitionRow, ThreadIndex, TopicRow } from '../base/brands.ts';
+import { countdown } from '../base/countdown.ts';
 import { limits } from '../base/limits.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
@@ -78,13 +79,8 @@ export function askOwners<Item, Answer>(
     if (known === undefined) byOwner.set(item.owner, [item]);
     else known.push(item);
   }
-  let ownersLeft = byOwner.size + 1;
-  const oneDone = (): void => {
-    ownersLeft -= 1;
-    if (ownersLeft === 0) guarded(services, request, () => question.done());
-  };
+  const oneDone = countdown(byOwner.size, () => guarded(services, request, () => question.done()));
   for (const [owner, items] of byOwner) askOwner(services, request, question, owner, items, oneDone);
-  oneDone();
 }
 
 function askOwner<Item, Answer>(

@@ -1,4 +1,5 @@
 import type { NodeId } from '../base/brands.ts';
+import { countdown } from '../base/countdown.ts';
 import { readerId } from '../base/fetch-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../protocol/generated/list-offsets-request.js';
@@ -44,11 +45,7 @@ export function findLogEnds(
     else elsewhere.push({ ...question, leader: partitions.leader(topics.partitionRow(topicRow, question.partition)) });
   }
   const byLeader = Map.groupBy(elsewhere, ({ leader }) => leader);
-  let left = byLeader.size + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) done();
-  };
+  const one = countdown(byLeader.size + 1, done);
   for (const [leader, some] of byLeader) askLeader(services, leader, some, one);
   askOwners(services, request, {
     items,

@@ -1,3 +1,4 @@
+import { countdown } from '../base/countdown.ts';
 import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -78,15 +79,11 @@ export function listGroups(
 /** Deletes groups without members, and all of their offsets. */
 export function deleteGroups(context: GroupContext, groupIds: readonly string[], waiter: Waiter): void {
   const results: Init<DeletableGroupResult>[] = [];
-  let left = 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) context.answer(waiter, 'deleteGroups', results);
-  };
+  const one = countdown(1, () => context.answer(waiter, 'deleteGroups', results));
   for (const groupId of new Set(groupIds)) {
     const served = context.batched.get(groupId);
     if (served?.isRecorded === true) {
-      left += 1;
+      one.add();
       served.delete(context, (code) => {
         results.push({ groupId, errorCode: code });
         one();
@@ -99,7 +96,7 @@ export function deleteGroups(context: GroupContext, groupIds: readonly string[],
       results.push({ groupId, errorCode: refused });
       continue;
     }
-    left += 1;
+    one.add();
     deleteGroup(context, group, (code) => {
       results.push({ groupId, errorCode: code });
       one();

@@ -1,3 +1,4 @@
+import { countdown } from '../base/countdown.ts';
 import { groupLimits } from '../base/limits.ts';
 import type { GroupRecord } from './group-records.ts';
 import type { WrittenOffset } from './offset-store.ts';
@@ -13,20 +14,14 @@ export function offsetTombstones(groupId: string, offsets: readonly WrittenOffse
  * failed.
  */
 export function appendInBatches(context: GroupContext, records: readonly GroupRecord[], outcome: AppendOutcome): void {
-  let left = 1;
   let failure = 0;
-  const one = (code: number): void => {
+  const batches = [...batchesOf(records)];
+  const oneDone = countdown(batches.length, () => (failure === 0 ? outcome.committed() : outcome.failed(failure)));
+  const failed = (code: number): void => {
     failure ||= code;
-    left -= 1;
-    if (left > 0) return;
-    if (failure === 0) outcome.committed();
-    else outcome.failed(failure);
+    oneDone();
   };
-  for (const some of batchesOf(records)) {
-    left += 1;
-    context.append(some, { committed: () => one(0), failed: one });
-  }
-  one(0);
+  for (const batch of batches) context.append(batch, { committed: oneDone, failed });
 }
 
 export function* batchesOf(records: readonly GroupRecord[]): IterableIterator<readonly GroupRecord[]> {

@@ -1,16 +1,17 @@
 import { type ByteStream, readAll, StoreError } from '../base/object-store.ts';
+import { pause } from '../base/pause.ts';
+import { RateLimiter } from '../base/rate-limiter.ts';
 import { markedSegmentId } from '../base/segment-mark.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import { formatEpochs } from '../log/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
 import { randomUuid } from '../protocol/uuid.ts';
 import { epochsBetween } from './lineage.ts';
 import type { Link } from './link.ts';
 import { changeEvent } from './metadata-records.ts';
-import { Pace } from './pace.ts';
 import type { Remover } from './remover.ts';
 import { type RemoteSegment, segmentState, withState } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
-import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
 import { Watchdog } from './watchdog.ts';
 
@@ -35,16 +36,17 @@ const confirmEveryMs = 5000;
 export class Copier {
   private readonly parts: TierParts;
   private readonly remover: Remover;
-  private readonly slots: Slots;
-  private readonly pace: Pace;
+  private readonly slots: Semaphore;
+  private readonly rateLimiter: RateLimiter;
   private hasReadRange = false;
 
   constructor(parts: TierParts, remover: Remover) {
     const { settings, clock } = parts;
     this.parts = parts;
     this.remover = remover;
-    this.slots = new Slots(() => settings().number('remote.log.manager.copier.thread.pool.size'));
-    this.pace = new Pace(clock, () => settings().number('remote.log.manager.copy.max.bytes.per.second'));
+    this.slots = new Semaphore(() => settings().number('remote.log.manager.copier.thread.pool.size'));
+    const bytesPerSecond = () => settings().number('remote.log.manager.copy.max.bytes.per.second');
+    this.rateLimiter = new RateLimiter(clock, bytesPerSecond, 1000);
   }
 
   /** Copies the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
@@ -199,7 +201,7 @@ export class Copier {
           confirmedMs = clock.monotonicMs();
         }
         watchdog.suspend();
-        const waitedMs = await this.pace.take(piece.length);
+        const waitedMs = await this.rateLimiter.acquire(piece.length, (ms) => pause(clock, ms));
         counts.copyThrottledMs += waitedMs;
         watchdog.restart();
         yield piece;

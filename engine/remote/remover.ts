@@ -1,3 +1,4 @@
+import { Semaphore } from '../base/semaphore.ts';
 import { changeEvent } from './metadata-records.ts';
 import {
   type RemoteSegment,
@@ -6,7 +7,6 @@ import {
   type TieredPartition,
   withState,
 } from './segment-metadata.ts';
-import { Slots } from './slots.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
 import { Watchdog } from './watchdog.ts';
 
@@ -18,11 +18,11 @@ const segmentsAtOnce = 256;
  */
 export class Remover {
   private readonly parts: TierParts;
-  private readonly slots: Slots;
+  private readonly slots: Semaphore;
 
   constructor(parts: TierParts) {
     this.parts = parts;
-    this.slots = new Slots(() => parts.settings().number('remote.log.manager.expiration.thread.pool.size'));
+    this.slots = new Semaphore(() => parts.settings().number('remote.log.manager.expiration.thread.pool.size'));
   }
 
   /**

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { Uuid } from '../base/brands.ts';
+import type { Semaphore } from '../base/semaphore.ts';
 import type { Backlog } from '../log/sealed-segments.ts';
 import type { Attempt, Copier } from './copier.ts';
 import type { Gauges } from './counts.ts';
@@ -11,7 +12,6 @@ import type { ListedSegment } from './partition-catalogue.ts';
 import type { Remover } from './remover.ts';
 import { segmentState, type TieredPartition } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
-import type { Slots } from './slots.ts';
 import { graceMs, nameOf, type TierParts } from './tier-parts.ts';
 import type { Trimmer } from './trimmer.ts';
 
@@ -20,7 +20,7 @@ export interface Workers {
   readonly remover: Remover;
   readonly trimmer: Trimmer;
   /** Bounds how many logs are opened and looked at together. */
-  readonly looks: Slots;
+  readonly looks: Semaphore;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
+import { pause } from '../base/pause.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Catalogue } from './catalogue.ts';
 import type { TierHealth } from './health.ts';
@@ -12,7 +13,6 @@ import {
 } from './metadata-records.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from './metadata-topic.ts';
 import { provenLogStart } from './missing-offsets.ts';
-import { pause } from './pace.ts';
 import type { PartitionCatalogue } from './partition-catalogue.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 

@@ -1,4 +1,5 @@
 import type { Timer } from '../base/clock.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
@@ -12,7 +13,6 @@ import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
 import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
-import { Slots } from './slots.ts';
 import { Sweeper } from './sweeper.ts';
 import { TierMetadata } from './tier-metadata.ts';
 import { intervalMs, nameOf, type TierEnvironment, type TierParts } from './tier-parts.ts';
@@ -53,7 +53,7 @@ export class Tier {
     const settings = () => this.values;
     this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new TierCounts(), settings };
     const remover = new Remover(this.parts);
-    const looks = new Slots(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
+    const looks = new Semaphore(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
     this.workers = { remover, looks, copier: new Copier(this.parts, remover), trimmer: new Trimmer(this.parts) };
     this.sweeper = new Sweeper(this.parts, remover);
     const reads = new TierReads(this.parts);

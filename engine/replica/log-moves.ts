@@ -1,5 +1,6 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { moveLimits } from '../base/partition-limits.ts';
+import { RateLimiter } from '../base/rate-limiter.ts';
 import { futureDirectoryName } from '../log/file-names.ts';
 import { LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
@@ -12,7 +13,6 @@ import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
 import { LogMove, type MoveStep } from './log-move.ts';
 import type { LogRetirement } from './log-retirement.ts';
-import { MoveThrottle } from './move-throttle.ts';
 import type { NameLocks } from './name-locks.ts';
 import type { Partition } from './partition.ts';
 
@@ -48,14 +48,14 @@ interface Tracked {
 export class LogMoves {
   private readonly options: LogMovesOptions;
   private readonly moves = new Map<PartitionRow, Tracked>();
-  private readonly throttle: MoveThrottle;
+  private readonly throttle: RateLimiter;
   private readonly buffers: Uint8Array[] = [];
   private running = 0;
   private isWaiting = false;
 
   constructor(options: LogMovesOptions) {
     this.options = options;
-    this.throttle = new MoveThrottle(() => options.host.moves.bytesPerSecond());
+    this.throttle = new RateLimiter(options.host.clock, () => options.host.moves.bytesPerSecond(), 1000);
   }
 
   /** Index of the directory that the partition is being moved to; -1: it is not being moved. */
@@ -224,7 +224,7 @@ export class LogMoves {
     for (const tracked of this.moves.values()) {
       if (this.running >= this.options.host.moves.atOnce()) return;
       if (tracked.isBusy || tracked.isResting || tracked.notBeforeMs > clock.monotonicMs()) continue;
-      const waitMs = tracked.move.lag > 0 ? this.throttle.waitMs(clock.monotonicMs()) : 0;
+      const waitMs = tracked.move.lag > 0 ? Math.ceil(this.throttle.waitMs()) : 0;
       if (waitMs > 0) this.later(waitMs);
       else this.run(tracked);
     }
@@ -243,7 +243,7 @@ export class LogMoves {
     const { move } = tracked;
     const buffer = this.take(tracked);
     move.step(buffer, (step, copiedBytes) => {
-      this.throttle.used(copiedBytes);
+      this.throttle.record(copiedBytes);
       if (move.isEnded) this.giveBack(tracked, buffer);
       else if (step === 'caught-up' && this.mayChangePlaces(move)) this.changePlaces(tracked, buffer);
       else {

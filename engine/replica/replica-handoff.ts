@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { PartitionRow } from '../base/brands.ts';
+import { countdown } from '../base/countdown.ts';
 import { handoffLimits } from '../base/shard-limits.ts';
 import type { LogData } from '../log/log-transfer.ts';
 import { resumeLog } from '../log/open-log.ts';
@@ -74,17 +75,14 @@ export class ReplicaHandoff {
   release(rows: readonly PartitionRow[], done: (released: ReleasedReplicas) => void): void {
     const { sleepers } = this.replicas;
     const open: OpenReplica[] = [];
-    let left = 1;
-    const closed = (): void => {
-      if (--left === 0) done({ rows, open, lastMarkerMs: sleepers?.lastMarkerMs ?? 0 });
-    };
+    const closed = countdown(1, () => done({ rows, open, lastMarkerMs: sleepers?.lastMarkerMs ?? 0 }));
     sleepers?.released(rows);
     for (const row of rows) {
       assert(this.readinessOf(row) === 'ready', 'handoff: a replica is released before it is ready');
       this.tables.closedHere.delete(row);
       const partition = this.replicas.peek(row);
       if (partition === undefined) continue;
-      left += 1;
+      closed.add();
       open.push(this.releaseOpen(partition, closed));
     }
     closed();

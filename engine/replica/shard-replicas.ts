@@ -1,4 +1,5 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
+import { countdown } from '../base/countdown.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
@@ -377,15 +378,11 @@ export class ShardReplicas implements PartitionSource {
     this.sleepers?.followers.close();
     const open = [...this.partitions.values()];
     const failedDirectories = new Set<number>();
-    let left = open.length + 1;
-    const closed = (): void => {
-      left -= 1;
-      if (left === 0) done(new Set([...failedDirectories, ...this.failedClosings]));
-    };
+    const closed = countdown(open.length + 1, () => done(new Set([...failedDirectories, ...this.failedClosings])));
     // When a node stops, its leaderships are moved away first. The logs of those partitions are already being closed,
     // and must be waited for, too.
     if (this.closing.size > 0) {
-      left += 1;
+      closed.add();
       this.whenNoneCloses.push(closed);
     }
     for (const partition of open) {

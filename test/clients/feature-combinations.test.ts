@@ -9,11 +9,11 @@ import { after, test } from 'node:test';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { patiently } from '../../cli/millrace/restore/leader.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { connect } from '../../client/client.ts';
 import { resourceType } from '../../client/describe-configs.ts';
 import { readStored } from '../../client/read-stored.ts';
+import { withRetries } from '../../client/with-retries.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { RawProducer } from '../support/clients/raw-producer.ts';
 import { eagerTier } from '../support/clients/tier-calls.ts';
@@ -147,7 +147,7 @@ async function assertAsModelled(): Promise<void> {
     for (const partition of partitions) {
       const wanted = expected.get(`${topic}-${partition}`)!;
       const found = await eventually(async () => {
-        const records = await patiently(() => Array.fromAsync(readStored(client, { topic, partition })));
+        const records = await withRetries(() => Array.fromAsync(readStored(client, { topic, partition })));
         const keys = records.map(({ key }) => Buffer.from(key!).toString());
         // A dead letter may be written twice when its leader changes.
         const counted = topic === 'dlq.shop' ? [...new Set(keys)] : keys;

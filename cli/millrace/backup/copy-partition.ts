@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import type { Semaphore } from '../../../engine/base/semaphore.ts';
 import { LeaderEpochs } from '../../../engine/log/leader-epochs.ts';
 import { decodeProducerSnapshot } from '../../../engine/log/producer-snapshot.ts';
 import { ProducerState } from '../../../engine/log/producer-state.ts';
@@ -10,7 +11,6 @@ import { StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import type { TopicCut } from './cut.ts';
-import type { Turns } from './in-parallel.ts';
 import type { PartitionEntry, SegmentEntry } from './manifest.ts';
 import { storedSegment } from './place.ts';
 import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './reuse.ts';
@@ -34,7 +34,7 @@ export interface Copying extends Reading {
   readonly store: SegmentStore;
   readonly segmentBytes: number;
   /** For reading records, which takes memory. */
-  readonly turns: Turns;
+  readonly permits: Semaphore;
   /** Whether all objects of a segment of an earlier backup are there. */
   exists(segment: SegmentEntry): boolean;
   added(segment: SegmentEntry): void;
@@ -125,7 +125,7 @@ export class PartitionCopy {
 
   /** False: the log was cut meanwhile. */
   private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
-    const endTurn = await this.copying.turns.take();
+    const release = await this.copying.permits.acquire();
     try {
       for (const each of tiered) {
         const { startOffset, endOffset } = each.entry;
@@ -141,8 +141,8 @@ export class PartitionCopy {
       return false;
     } finally {
       // Writing a small segment is mostly waiting, and the next partition can be read meanwhile.
-      if ((this.segments.at(-1)?.sizeBytes ?? 0) < this.now.smallBytes) endTurn();
-      await this.upload.finally(endTurn);
+      if ((this.segments.at(-1)?.sizeBytes ?? 0) < this.now.smallBytes) release();
+      await this.upload.finally(release);
     }
   }
 

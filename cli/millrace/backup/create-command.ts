@@ -8,12 +8,13 @@ import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts'
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { BackupMetrics } from './backup-metrics.ts';
 import { type Created, type CreateOptions, createBackup } from './create.ts';
-import { bytesText, type Properties, withPlace } from './open-place.ts';
+import { type Properties, withPlace } from './open-place.ts';
 import type { BackupPlace } from './place.ts';
 
 /** For a daily job, with some time to spare. */
@@ -84,9 +85,9 @@ async function repeat(everyMs: number, once: () => Promise<void>, failed: (error
     try {
       await once();
     } catch (error) {
-      const mayPass =
+      const isRecoverable =
         error instanceof StoreError || (error instanceof CommandError && !(error instanceof SettingsError));
-      if (signal.aborted || !mayPass) throw error;
+      if (signal.aborted || !isRecoverable) throw error;
       failed(error as Error);
       dueMs = Math.min(dueMs, performance.now() + retryMs);
     }
@@ -135,7 +136,7 @@ function summaryOf({ manifest, groupCount, fromTierBytes }: Created, seconds: nu
     countText(partitions, 'partition'),
     countText(groupCount, 'group'),
   ];
-  const ofTier = fromTierBytes > 0 ? `, ${bytesText(fromTierBytes)} of it from tiered storage` : '';
-  const work = `Copied ${bytesText(addedBytes)} in ${seconds.toFixed(1)} s${ofTier}.`;
-  return `Backup ${id}: ${counts.join(', ')}, ${bytesText(sizeBytes)}. ${work}`;
+  const ofTier = fromTierBytes > 0 ? `, ${sizeText(fromTierBytes)} of it from tiered storage` : '';
+  const work = `Copied ${sizeText(addedBytes)} in ${seconds.toFixed(1)} s${ofTier}.`;
+  return `Backup ${id}: ${counts.join(', ')}, ${sizeText(sizeBytes)}. ${work}`;
 }

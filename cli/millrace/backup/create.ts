@@ -5,7 +5,11 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
+import { withRetries } from '../../../client/with-retries.ts';
+import { RateLimiter } from '../../../engine/base/rate-limiter.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
+import { Semaphore } from '../../../engine/base/semaphore.ts';
+import { systemClock } from '../../../engine/io/clock.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { highestTransactionalProducer, noAccess, readAccess } from './access.ts';
@@ -14,14 +18,14 @@ import { type Cut, type TopicCut, takeCut } from './cut.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
 import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
-import { inParallel, requestsAtOnce, Turns } from './in-parallel.ts';
+import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
 import { lossesOf } from './losses.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
 import type { BackupPlace } from './place.ts';
 import { sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
-import { mayPass, patienceMs, type Reading, TopicGone } from './stored-log.ts';
+import { type Reading, retryTimeoutMs, TopicGone } from './stored-log.ts';
 import { type TieredSegments, tieredSegments } from './tier-copies.ts';
 import { topicPattern } from './topic-patterns.ts';
 
@@ -84,7 +88,7 @@ class BackupRun {
   private readonly earlier: EarlierBackups;
   /** Stops the other partitions when one has failed. */
   private readonly failed = new AbortController();
-  private readonly turns: Turns;
+  private readonly permits: Semaphore;
   private readonly warnings = new Set<string>();
   /** By topic id, as of the last round. */
   private topics = new Map<string, CopiedTopic>();
@@ -92,13 +96,14 @@ class BackupRun {
   private addedBytes = 0;
   private fromTierBytes = 0;
   private highestProducerId = -1n;
-  /** Monotonic: when the throttle allows the next read. */
-  private dueMs = performance.now();
+  private readonly rateLimiter: RateLimiter;
 
   constructor(client: Client, place: BackupPlace, options: CreateOptions) {
     this.place = place;
     this.options = options;
-    this.turns = new Turns(options.parallel);
+    this.permits = new Semaphore(() => options.parallel);
+    // A pause saves up no more than a tenth of a second.
+    this.rateLimiter = new RateLimiter(systemClock, () => options.bytesPerSecond, 100);
     this.earlier = new EarlierBackups(place, options.note);
     const fetchBytes = Math.ceil(Math.min(mostFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
     const signal = AbortSignal.any([options.signal, this.failed.signal]);
@@ -110,7 +115,7 @@ class BackupRun {
     const selection = this.options.topics?.toSorted() ?? null;
     const clusterId = (await client.call(apiKey.Metadata, { topics: [] })).clusterId ?? '';
     const warn = (text: string): void => void this.warnings.add(text);
-    const access = selection === null ? await this.patiently(() => readAccess(client, warn)) : noAccess;
+    const access = selection === null ? await this.retrying(() => readAccess(client, warn)) : noAccess;
     await this.earlier.read(clusterId, selection, this.options.isFull);
     this.sawProducer(this.earlier.highestProducerId);
     // The cut is not throttled: commits may be waiting for it.
@@ -118,8 +123,8 @@ class BackupRun {
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
     const cuts = [...this.topics.values()].map(({ cut }) => cut);
-    const groupsPart = await this.patiently(() => groups.finish(cuts, selection === null, this.isWhole));
-    this.sawProducer(await this.patiently(() => highestTransactionalProducer(client)));
+    const groupsPart = await this.retrying(() => groups.finish(cuts, selection === null, this.isWhole));
+    this.sawProducer(await this.retrying(() => highestTransactionalProducer(client)));
     const topics = await this.writeTopics();
     this.warnOfLosses({ topics, internalTopicIds });
     const manifest: Manifest = {
@@ -143,7 +148,7 @@ class BackupRun {
     const patterns = this.options.topics?.map(topicPattern);
     const isWanted = (name: string): boolean => patterns?.some((pattern) => pattern.test(name)) ?? true;
     for (let round = 1; ; round++) {
-      await this.patiently(() => groups.readShareGroups());
+      await this.retrying(() => groups.readShareGroups());
       const cut = await takeCut(unpaced, isWanted);
       for (const name of cut.restoring) this.leaveOut(name, 'it is being restored');
       this.checkSelection(cut);
@@ -227,7 +232,7 @@ class BackupRun {
 
   private async planTopics({ topics, takenAtMs }: Cut): Promise<Map<string, CopiedTopic>> {
     const names = topics.map(({ topic }) => topic.name);
-    const all = await this.patiently(() => readSettings(this.reading.client, 'topic', names));
+    const all = await this.retrying(() => readSettings(this.reading.client, 'topic', names));
     const planned = new Map<string, CopiedTopic>();
     await inParallel(topics, requestsAtOnce, async (cut) => {
       const { id, name } = cut.topic;
@@ -249,7 +254,7 @@ class BackupRun {
       ...this.reading,
       store: this.place.segments,
       segmentBytes,
-      turns: this.turns,
+      permits: this.permits,
       exists: (segment) => this.earlier.has(cut.topic.id, segment),
       added: (segment) => this.added(cut.topic.id, segment),
       sawProducer: (id) => this.sawProducer(id),
@@ -297,21 +302,10 @@ class BackupRun {
 
   private async pace(bytes: number): Promise<void> {
     this.options.progress(bytes);
-    const nowMs = performance.now();
-    // A pause earns no more than a tenth of a second.
-    this.dueMs = Math.max(this.dueMs, nowMs - 100) + (1000 * bytes) / this.options.bytesPerSecond;
-    if (this.dueMs > nowMs) await sleep(this.dueMs - nowMs, undefined, { signal: this.reading.signal });
+    await this.rateLimiter.acquire(bytes, (ms) => sleep(ms, undefined, { signal: this.reading.signal }));
   }
 
-  private async patiently<T>(ask: () => Promise<T>): Promise<T> {
-    const untilMs = performance.now() + patienceMs;
-    for (;;) {
-      try {
-        return await ask();
-      } catch (error) {
-        if (!mayPass(error) || performance.now() > untilMs) throw error;
-      }
-      await sleep(200, undefined, { signal: this.reading.signal });
-    }
+  private retrying<T>(work: () => Promise<T>): Promise<T> {
+    return withRetries(work, { timeoutMs: retryTimeoutMs, signal: this.reading.signal });
   }
 }

@@ -12,6 +12,7 @@ import type { KnownTopic } from '../../../client/cluster.ts';
 import { refuseError } from '../../../client/errors.ts';
 import type { FoundOffset } from '../../../client/list-offsets.ts';
 import { readRecords } from '../../../client/read-records.ts';
+import { isRetriable } from '../../../client/with-retries.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
 import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -19,7 +20,7 @@ import { maxCommitHoldMs } from '../../../engine/protocol/private-api-keys.ts';
 import { decodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
-import { LogCut, mayPass, patienceMs, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+import { LogCut, type Reading, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
 
 const offsetsTopic = '__consumer_offsets';
 
@@ -47,12 +48,12 @@ type Ends = readonly Outcome<FoundOffset>[];
 
 /** Throws CommandError if there is no such moment for a minute. */
 export async function takeCut(reading: Reading, isWanted: (topic: string) => boolean): Promise<Cut> {
-  const untilMs = performance.now() + patienceMs;
+  const untilMs = performance.now() + retryTimeoutMs;
   // A backup has what the brokers' own topics say, and not their records.
   const isOfData = (name: string): boolean => !isBrokersTopic(name) && isWanted(name);
   for (let attempt = 0; ; attempt++) {
     const cut = await tryCut(reading, isOfData, attempt > 0).catch((error: unknown) => {
-      if (mayPass(error)) return (error as Error).message;
+      if (isRetriable(error)) return (error as Error).message;
       throw error;
     });
     if (typeof cut !== 'string') return cut;

@@ -13,27 +13,3 @@ export async function inParallel<T>(items: Iterable<T>, most: number, work: (ite
 
 /** Small requests that are under way together. */
 export const requestsAtOnce = 16;
-
-/** Lets so many work at a time, in the order in which they asked. */
-export class Turns {
-  private freeCount: number;
-  private readonly waiting: (() => void)[] = [];
-
-  constructor(count: number) {
-    this.freeCount = count;
-  }
-
-  /** Resolves with the function that ends the turn; only its first call counts. */
-  async take(): Promise<() => void> {
-    if (this.freeCount > 0) this.freeCount--;
-    else await new Promise<void>((resolve) => this.waiting.push(resolve));
-    let isEnded = false;
-    return () => {
-      if (isEnded) return;
-      isEnded = true;
-      const next = this.waiting.shift();
-      if (next === undefined) this.freeCount++;
-      else next();
-    };
-  }
-}

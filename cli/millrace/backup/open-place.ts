@@ -32,9 +32,3 @@ export async function withPlace<T>(
     objects.close();
   }
 }
-
-/** `1.5 GB` */
-export function bytesText(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
-  return power === 0 ? `${Math.round(bytes)} B` : `${(bytes / 1000 ** power).toFixed(1)} ${' kMGT'[power]}B`;
-}

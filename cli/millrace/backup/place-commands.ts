@@ -2,13 +2,14 @@
 import { isReadOnlyError } from '../../../engine/base/object-store.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable, type Row } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { DamagedBackup } from './documents.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import { bytesText, withPlace } from './open-place.ts';
+import { withPlace } from './open-place.ts';
 import { type BackupPlace, folders } from './place.ts';
 import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
@@ -34,7 +35,7 @@ function note(context: Context, text: string): void {
 
 /** For people, or as a number for scripts. */
 function sizeCell(name: string, bytes: number, { format }: PlaceFlags): Row {
-  return format === 'json' ? { [`${name}Bytes`]: bytes } : { [name]: bytesText(bytes) };
+  return format === 'json' ? { [`${name}Bytes`]: bytes } : { [name]: sizeText(bytes) };
 }
 
 async function checkedId(place: BackupPlace, id: string): Promise<string> {
@@ -108,7 +109,7 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
       rows.push({ id: each, segments: segmentCount, sizeBytes, faults });
       if (faults.length > 0) context.status = 1;
       if (flags.format === 'json') continue;
-      const sound = `is sound: ${countText(segmentCount, 'segment')}, ${bytesText(sizeBytes)}`;
+      const sound = `is sound: ${countText(segmentCount, 'segment')}, ${sizeText(sizeBytes)}`;
       context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${countText(faults.length, 'fault')}`}`);
       for (const fault of faults.slice(0, mostFaultsShown)) context.say(`  ${printable(fault)}`);
     }
@@ -141,7 +142,7 @@ export function prune(flags: PlaceFlags, context: Context): Promise<void> {
     const verb = isDryRun ? 'Would remove' : 'Removed';
     for (const id of pruned.removed) context.say(`${verb} backup ${id}`);
     for (const id of pruned.pinned) context.say(`Backup ${id} stays, because a restored cluster reads it`);
-    const freed = `${countText(pruned.objectCount, 'unused object')}, ${bytesText(pruned.sizeBytes)}`;
+    const freed = `${countText(pruned.objectCount, 'unused object')}, ${sizeText(pruned.sizeBytes)}`;
     context.say(`${verb} ${countText(pruned.removed.length, 'backup')} and ${freed}; ${pruned.keptCount} kept.`);
   });
 }

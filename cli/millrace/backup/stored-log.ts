@@ -1,8 +1,8 @@
 /** Reads one partition as its leader has stored it: with markers, aborted records and delayed records that wait. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
+import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -20,8 +20,7 @@ import { CommandError } from '../../kit/command-error.ts';
 const fetchVersion = 14;
 const fetchWaitMs = 500;
 /** How long a backup waits for a leader or coordinator that answers. */
-export const patienceMs = 60_000;
-const pauseMs = 100;
+export const retryTimeoutMs = 60_000;
 
 /** The topic was deleted, and perhaps made again. */
 export class TopicGone extends Error {}
@@ -137,23 +136,20 @@ export class StoredLog {
    * Any replica answers this kind of reader. Node and epoch are of one answer about the topic, so a node that accepts
    * the epoch is the leader. Null from `ask` means: again.
    */
-  private async askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
+  private askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
     const { signal } = this.reading;
-    const untilMs = performance.now() + patienceMs;
-    for (let isFirst = true; ; isFirst = false) {
-      signal.throwIfAborted();
-      try {
-        if (!isFirst) await this.refresh();
+    return withRetries(
+      async (isRetry) => {
+        signal.throwIfAborted();
+        if (isRetry) await this.refresh();
         const { leader, leaderEpoch } = this.topic.partitions[this.partition] ?? { leader: -1, leaderEpoch: -1 };
         if (leader < 0) throw new KafkaError(errorCode.LEADER_NOT_AVAILABLE, `partition ${this.name}`);
         const answer = await ask(leader, leaderEpoch);
         if (answer !== null) return answer;
         throw new KafkaError(errorCode.REQUEST_TIMED_OUT, `partition ${this.name}`, 'its leader sends no records');
-      } catch (error) {
-        if (!mayPass(error) || performance.now() > untilMs) throw error;
-      }
-      await sleep(pauseMs, undefined, { signal });
-    }
+      },
+      { timeoutMs: retryTimeoutMs, signal },
+    );
   }
 
   private async refresh(): Promise<void> {
@@ -166,10 +162,4 @@ export class StoredLog {
     const node = this.topic.partitions[this.partition]?.leader;
     return new CommandError(`Node ${node} has a damaged batch in partition ${this.name} at offset ${offset}`);
   }
-}
-
-/** Whether the same request may succeed when the cluster has settled. */
-export function mayPass(error: unknown): boolean {
-  if (error instanceof KafkaError) return error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE;
-  return error instanceof NoAnswer && error.isCutOff;
 }

@@ -51,7 +51,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
       await look();
       await cluster.sleep(everyMs);
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (!isRecoverable(error)) throw error;
       sayOnce(error.message);
       wasUneven = false;
       await cluster.sleep(restAfterStop * everyMs);
@@ -59,8 +59,8 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
   }
 }
 
-/** A missing permission does not. */
-function mayPass(error: unknown): error is Error {
+/** Continuous balancing outlasts every failure of the cluster, but not a missing permission. */
+function isRecoverable(error: unknown): error is Error {
   if (error instanceof KafkaError) return !/AUTH\w+_FAILED/.test(errorName(error.code) ?? '');
   return error instanceof CommandError || error instanceof NoAnswer;
 }

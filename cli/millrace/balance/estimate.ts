@@ -1,6 +1,8 @@
 /** How far a run is, and how long the rest will take. */
+
+import { sizeText } from '../../kit/size-text.ts';
 import { leastMs, type MoveBatch } from './batches.ts';
-import { sizeText, timeText } from './explain.ts';
+import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
 /** A speed counts as known after so much copying. */

@@ -1,6 +1,7 @@
 /** Plans in words. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import {
   type BalancePlan,
   copiedBytes,
@@ -14,14 +15,6 @@ import {
 } from './model.ts';
 
 const namesShown = 3;
-
-/** With three digits, in powers of 1000. */
-export function sizeText(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
-  const rounded = Number(Math.round(bytes).toPrecision(3));
-  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, rounded)) / 3));
-  return `${rounded / 1000 ** power} ${units[power]}`;
-}
 
 export function timeText(ms: number): string {
   const seconds = Math.ceil(ms / 1000);

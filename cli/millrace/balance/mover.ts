@@ -2,10 +2,11 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { LeaseLost } from '../lease/lease.ts';
 import { batchesOf, batchOf, liveBytesPerSecond, type MoveBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
-import { moveSentence, namesText, sizeText, timeText } from './explain.ts';
+import { moveSentence, namesText, timeText } from './explain.ts';
 import { gainers, isSameOrder, type PlannedMove, sumOf } from './model.ts';
 import type { ClusterGlance, MovableCluster } from './movable-cluster.ts';
 import { sufferingIn } from './suffering.ts';

@@ -1,7 +1,8 @@
 /** Balances a cluster once. */
 import { CommandError } from '../../kit/command-error.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { batchesOf, leastMs } from './batches.ts';
-import { shortcomings, sizeText, stuckSentences, summaryText, timeText } from './explain.ts';
+import { shortcomings, stuckSentences, summaryText, timeText } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
 import type { MovableCluster } from './movable-cluster.ts';
 import { Mover, type MoveSettings } from './mover.ts';

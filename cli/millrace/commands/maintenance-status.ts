@@ -4,8 +4,9 @@ import { describeConfigs, resourceType } from '../../../client/describe-configs.
 import type { QuorumMember } from '../../../client/quorum.ts';
 import { listReassignments } from '../../../client/reassignments.ts';
 import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { throttledRates } from '../../kit/throttle-configs.ts';
-import { namesText, sizeText } from '../balance/explain.ts';
+import { namesText } from '../balance/explain.ts';
 import { isMarkedRate } from '../balance/marked-throttle.ts';
 import { readDisks } from '../balance/survey.ts';
 import type { Obstacle } from '../doctor/advice.ts';

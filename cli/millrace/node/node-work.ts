@@ -1,9 +1,9 @@
 /** What the steps in the life of a node work with: the cluster, a way to wait, and a way to tell. */
-import { errorCode } from '#engine/protocol/errors.ts';
 import { isError } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { describeMembers, type QuorumMember } from '../../../client/quorum.ts';
+import { isRetriable } from '../../../client/with-retries.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { pause } from '../../kit/pause.ts';
 import { timeText } from '../balance/explain.ts';
@@ -74,7 +74,7 @@ export class NodeWork {
       const signal = this.isInterruptible ? this.signal : undefined;
       if (signal?.aborted) throw new CommandError(`Interrupted while waiting until ${what}.`);
       const found = await obstacle().catch((error: unknown) => {
-        if (!isError(error) || (error instanceof KafkaError && !mayPass(error))) throw error;
+        if (!isError(error) || (error instanceof KafkaError && !isRetriable(error))) throw error;
         return error.message;
       });
       if (found === null) return;
@@ -89,8 +89,4 @@ export class NodeWork {
       await pause(pauseMs, signal);
     }
   }
-}
-
-function mayPass(error: KafkaError): boolean {
-  return error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE;
 }

@@ -5,6 +5,7 @@ import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { fetchStored } from '../../../client/read-stored.ts';
 import { readCatalogue, writeRemoteEvents } from '../../../client/remote-metadata.ts';
+import { backOff } from '../../../client/with-retries.ts';
 import { isReadOnlyError } from '../../../engine/base/object-store.ts';
 import { borrowedMetadata } from '../../../engine/buckets/custom-metadata.ts';
 import { SystemRandom } from '../../../engine/io/random.ts';
@@ -17,7 +18,6 @@ import { pinBackup } from '../backup/locks.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
 import { type BackupPlace, folders } from '../backup/place.ts';
 import type { History } from './history.ts';
-import { pause } from './leader.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
 import type { BackedPartition } from './source.ts';
 
@@ -128,7 +128,7 @@ export async function tryReading(client: Client, { topics }: RestorePlan): Promi
       if (error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return [];
       cause = error.message;
     }
-    await pause(round);
+    await backOff(round);
   }
   const advice = '`millrace status` says why; to copy the records instead, delete the topics and add --copy';
   return [`The cluster does not serve ${partitionName(from)} from the backup (${cause}). ${advice}.`];

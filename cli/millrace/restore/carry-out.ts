@@ -1,12 +1,12 @@
 /** Does what a plan says. Topics open last, so a restore that ends early can go on from wherever it was. */
 import type { Client } from '../../../client/client.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { BackupPlace } from '../backup/place.ts';
 import { inPieces, restoreAccess } from './access.ts';
 import { pin, publish, tryReading } from './borrow.ts';
 import { fill } from './fill.ts';
 import { restoreGroup } from './groups.ts';
-import { patiently } from './leader.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
 import { skipProducerIds } from './producer-ids.ts';
 import { createTopic, openTopics } from './target.ts';
@@ -57,7 +57,7 @@ export async function carryOut(
       ? { topic: topic.name, partition, offset: history.startOffset }
       : [];
   });
-  for (const some of inPieces(starts)) await patiently(() => client.admin.deleteRecords(some));
+  for (const some of inPieces(starts)) await withRetries(() => client.admin.deleteRecords(some));
   await inParallel(plan.groups, requestsAtOnce, async (group) => {
     const warning = await restoreGroup(client, group);
     if (warning !== null) warnings.push(warning);

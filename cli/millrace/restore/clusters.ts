@@ -2,11 +2,11 @@
 
 import { restoreEpochStep } from '../../../engine/base/restore.ts';
 import { CommandError } from '../../kit/command-error.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import { sharesTopics, summariesOf } from '../backup/generations.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { Manifest } from '../backup/manifest.ts';
-import { bytesText } from '../backup/open-place.ts';
 import type { BackupPlace } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import type { Choice } from './choose.ts';
@@ -83,8 +83,8 @@ export async function displacedBackup(
     }
     if (oldBytes <= 2 * sizeBytes) continue;
     const text =
-      `Backup ${used.id} is of a cluster that was built anew, and has ${bytesText(sizeBytes)} of these topics. The last ` +
-      `backup of the cluster before it has ${bytesText(oldBytes)} from ${timeText(old.takenAtMs)}; \`--backup ${id}\` restores that`;
+      `Backup ${used.id} is of a cluster that was built anew, and has ${sizeText(sizeBytes)} of these topics. The last ` +
+      `backup of the cluster before it has ${sizeText(oldBytes)} from ${timeText(old.takenAtMs)}; \`--backup ${id}\` restores that`;
     return [{ kind: 'other-cluster', topic: null, needsFlag: true, text }];
   }
   return [];

@@ -1,12 +1,13 @@
 /** Brings one partition from wherever its log ends to the end that the plan has for it. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
+import { backOff, defaultRetryTimeoutMs } from '../../../client/with-retries.ts';
 import { batchBaseOffset } from '../../../engine/protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { epochAt, epochsOf } from './history.ts';
-import { askLeader, patienceMs, pause, type StepTarget } from './leader.ts';
+import { askLeader, type StepTarget } from './leader.ts';
 import { emptyBatch, markerBatch } from './made-batches.ts';
 import type { PlannedPartition, PlannedTopic } from './plan.ts';
 
@@ -51,10 +52,10 @@ export async function fill(
     if (endOffset > finalOffset)
       throw new CommandError(`${name} has records after offset ${finalOffset}, the backup's end`);
     if (endOffset > bestOffset) [bestOffset, bestMs, round] = [endOffset, performance.now(), 0];
-    else if (performance.now() - bestMs > patienceMs) {
+    else if (performance.now() - bestMs > defaultRetryTimeoutMs) {
       throw new CommandError(`The replicas of ${name} do not reach offset ${finalOffset}; their logs may say why`);
     }
-    await pause(round++);
+    await backOff(round++);
   }
 }
 

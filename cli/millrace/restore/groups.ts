@@ -6,11 +6,11 @@ import type { Client } from '../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { KafkaError, refuseError } from '../../../client/errors.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import type { GroupOffset } from '../backup/manifest.ts';
 import type { Position } from './commits.ts';
-import { patiently } from './leader.ts';
 
 export type PlannedOffset = Pick<GroupOffset, 'topic' | 'partition' | 'offset' | 'leaderEpoch' | 'metadata'>;
 
@@ -54,7 +54,7 @@ export async function activeGroups(client: Client, groups: readonly PlannedGroup
 export async function restoreGroup(client: Client, group: PlannedGroup): Promise<string | null> {
   const { name, isShare, offsets } = group;
   const warning = await restoreConfigs(client, group);
-  if (offsets.length > 0) await patiently(() => (isShare ? setShareGroupOffsets : commit)(client, name, offsets));
+  if (offsets.length > 0) await withRetries(() => (isShare ? setShareGroupOffsets : commit)(client, name, offsets));
   return warning;
 }
 

@@ -1,8 +1,8 @@
 /** The steps of a restore, sent to the leader of a partition. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { CallOptions, Client } from '../../../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import type { RestoreBatchesRequest } from '../../../engine/protocol/generated/write-txn-markers-request.js';
@@ -10,24 +10,10 @@ import type { RestoreBatchesResponse } from '../../../engine/protocol/generated/
 import { emptyBytes } from '../../../engine/protocol/types.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** How long a partition may make no progress: enough for an election, and for a follower to leave the ISR. */
-export const patienceMs = 120_000;
-const longestPauseMs = 500;
-
 export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;
 
 /** Only asks where the log ends. */
 const question = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
-
-const passing: ReadonlySet<number> = new Set([
-  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  errorCode.LEADER_NOT_AVAILABLE,
-  errorCode.NOT_LEADER_OR_FOLLOWER,
-  errorCode.REQUEST_TIMED_OUT,
-  errorCode.NOT_ENOUGH_REPLICAS,
-  errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
-  errorCode.KAFKA_STORAGE_ERROR,
-]);
 
 /** Other brokers see a request without markers, and do nothing. Throws CommandError for those. */
 export async function sendStep(client: Client, step: StepTarget & Partial<RestoreBatchesRequest>, to: CallOptions) {
@@ -53,29 +39,13 @@ export function askLeader(
   client: Client,
   step: StepTarget & Partial<RestoreBatchesRequest>,
 ): Promise<RestoreBatchesResponse> {
-  return patiently(async (isAgain) => {
-    if (isAgain) await client.admin.topic(step.topic);
-    const answer = await sendStep(client, step, { leaderOf: step });
-    refuseError(answer.errorCode, `partition ${partitionName(step)}`, answer.errorMessage);
-    return answer;
-  });
-}
-
-/** Repeats work that fails because a broker has not heard of a new topic yet, or because a leader changes. */
-export async function patiently<T>(work: (isAgain: boolean) => Promise<T>): Promise<T> {
-  const untilMs = performance.now() + patienceMs;
-  for (let round = 0; ; round++) {
-    try {
-      return await work(round > 0);
-    } catch (error) {
-      const isPassing =
-        error instanceof KafkaError ? passing.has(error.code) : error instanceof NoAnswer && error.isCutOff;
-      if (!isPassing || performance.now() > untilMs) throw error;
-    }
-    await pause(round);
-  }
-}
-
-export function pause(round: number): Promise<void> {
-  return sleep(Math.min(5 * 2 ** round, longestPauseMs));
+  return withRetries(
+    async (isRetry) => {
+      if (isRetry) await client.admin.topic(step.topic);
+      const answer = await sendStep(client, step, { leaderOf: step });
+      refuseError(answer.errorCode, `partition ${partitionName(step)}`, answer.errorMessage);
+      return answer;
+    },
+    { fatalCodes: [errorCode.CORRUPT_MESSAGE] },
+  );
 }

@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { patiently } from './leader.ts';
 
 /** More ids than a cluster gives out between two backups. */
 const producerIdStep = 1_000_000_000n;
@@ -36,7 +36,7 @@ export async function skipProducerIds(client: Client, nextProducerId: bigint): P
     refuseError(created.topics[0]!.errorCode, `topic ${name}`, created.topics[0]!.errorMessage);
     consequence = `Delete the temporary topic ${name}`;
     // A broker discards its block of ids when it sees the topic.
-    for (const node of await client.admin.nodes()) await patiently(() => assertKnows(client, node, name));
+    for (const node of await client.admin.nodes()) await withRetries(() => assertKnows(client, node, name));
     await client.admin.deleteTopic(name);
     return null;
   } catch (error) {

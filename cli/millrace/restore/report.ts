@@ -1,7 +1,7 @@
 /** What a restore prints: its plan first, and a summary at the end. */
 
 import { countText } from '../../kit/count-text.ts';
-import { bytesText } from '../backup/open-place.ts';
+import { sizeText } from '../../kit/size-text.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
 import type { RestoreOutcome } from './carry-out.ts';
 import { differenceText } from './differences.ts';
@@ -28,7 +28,7 @@ export class RestoreReport {
   plan(plan: RestorePlan): void {
     this.say(`Plan: ${contentsText(plan)}.`);
     if (!this.isJson && plan.topics.length > 0) {
-      const rows = plan.topics.map(topicRow).map(({ sizeBytes, ...row }) => ({ ...row, size: bytesText(sizeBytes) }));
+      const rows = plan.topics.map(topicRow).map(({ sizeBytes, ...row }) => ({ ...row, size: sizeText(sizeBytes) }));
       this.context.print(rows, 'table');
     }
     for (const note of plan.notes) this.say(`Note: ${note}.`);
@@ -55,7 +55,7 @@ export class RestoreReport {
     }
     for (const pin of outcome.pins) this.say(`Pin ${pin} keeps its backup until \`millrace backup prune --unpin\`.`);
     const seconds = ((performance.now() - this.beganMs) / 1000).toFixed(1);
-    this.say(`Restored ${contentsText(plan)} in ${seconds} s; ${bytesText(outcome.copiedBytes)} were copied.`);
+    this.say(`Restored ${contentsText(plan)} in ${seconds} s; ${sizeText(outcome.copiedBytes)} were copied.`);
     for (const warning of outcome.warnings) this.say(`Warning: ${warning}`);
     for (const problem of outcome.problems) this.say(problem);
     if (outcome.problems.length > 0) this.context.status = 1;

@@ -5,12 +5,13 @@ import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { readTierStatus } from '../../../client/tier-status.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { inPieces } from './access.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
-import { checkBrokers, patiently } from './leader.ts';
+import { checkBrokers } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';
 import { restoreMarks } from './unfinished.ts';
 
@@ -95,7 +96,7 @@ export async function openTopics(client: Client, topics: readonly PlannedTopic[]
         };
       }),
     }));
-    const { responses } = await patiently(() => client.call(apiKey.IncrementalAlterConfigs, { resources }));
+    const { responses } = await withRetries(() => client.call(apiKey.IncrementalAlterConfigs, { resources }));
     for (const each of responses) refuseError(each.errorCode, `topic ${each.resourceName}`, each.errorMessage);
   }
 }

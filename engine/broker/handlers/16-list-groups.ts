@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListedGroup } from '../../protocol/generated/list-groups-response.js';
 import type { Init } from '../../protocol/types.ts';
@@ -13,11 +14,7 @@ export const handleListGroups: HandlerOf<'ListGroups'> = (request, context, serv
   const groups: Init<ListedGroup>[] = [];
   const count = groupPartitionCount(services);
   let failure = 0;
-  let left = count + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) respond(failure === 0 ? { groups } : { errorCode: failure });
-  };
+  const one = countdown(count, () => respond(failure === 0 ? { groups } : { errorCode: failure }));
   for (let partition = 0; partition < count; partition++) {
     callPartition(services, context, partition, { api: 'listGroups', statesFilter, typesFilter }, (code, reply) => {
       for (const group of reply ?? []) groups.push(group);
@@ -26,5 +23,4 @@ export const handleListGroups: HandlerOf<'ListGroups'> = (request, context, serv
       one();
     });
   }
-  one();
 };

@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AddPartitionsToTxnTopic } from '../../protocol/generated/add-partitions-to-txn-request.js';
 import type { AddPartitionsToTxnTopicResult } from '../../protocol/generated/add-partitions-to-txn-response.js';
@@ -35,22 +36,18 @@ export const handleAddPartitionsToTxn: HandlerOf<'AddPartitionsToTxn'> = (reques
     return;
   }
   const results: Init<AddPartitionsToTxnTopicResult>[][] = [];
-  let left = request.transactions.length + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left > 0) return;
+  const one = countdown(request.transactions.length, () => {
     const transactions = request.transactions.map(({ transactionalId }, index) => {
       return { transactionalId, topicResults: results[index] ?? [] };
     });
     respond({ resultsByTransaction: transactions });
-  };
+  });
   request.transactions.forEach((transaction, index) => {
     add({ ...transaction, epoch: transaction.producerEpoch }, context, services, (topics) => {
       results[index] = topics;
       one();
     });
   });
-  one();
 };
 
 function add(

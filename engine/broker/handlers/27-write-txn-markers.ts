@@ -1,4 +1,5 @@
 import type { ThreadIndex } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
@@ -46,11 +47,7 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
     })),
   }));
   const byOwner = Map.groupBy(all, ({ owner }) => owner);
-  let left = byOwner.size + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) respond({ markers });
-  };
+  const one = countdown(byOwner.size, () => respond({ markers }));
   for (const [owner, placed] of byOwner) {
     const items = placed.map(({ item }) => item);
     services.writeMarkers(owner, items, (codes) => {
@@ -58,5 +55,4 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
       one();
     });
   }
-  one();
 };

@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DescribeTransactionsRequest } from '../../protocol/generated/describe-transactions-request.js';
 import type { DescribeTransactionsResponse } from '../../protocol/generated/describe-transactions-response.js';
@@ -18,11 +19,7 @@ export function handleDescribeTransactions(
   for (const transactionalId of empty)
     transactionStates.push({ transactionalId, errorCode: errorCode.INVALID_REQUEST });
   const byPartition = Map.groupBy(ids, (id) => partitionOfTransaction(services, id));
-  let left = byPartition.size + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) respond({ transactionStates });
-  };
+  const one = countdown(byPartition.size, () => respond({ transactionStates }));
   for (const [partition, own] of byPartition) {
     const call = { api: 'describeTransactions', transactionalIds: own } as const;
     callTransactionPartition(services, context, partition, call, (code, reply) => {
@@ -31,5 +28,4 @@ export function handleDescribeTransactions(
       one();
     });
   }
-  one();
 }

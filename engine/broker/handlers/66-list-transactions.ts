@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListTransactionsResponse } from '../../protocol/generated/list-transactions-response.js';
 import { transactionStates } from '../../protocol/transaction-calls.ts';
@@ -47,13 +48,10 @@ export const listTransactions =
         holdCommitsMs,
       } as const;
       let failure = 0;
-      let left = own.length + 1;
-      const one = (): void => {
-        left -= 1;
-        if (left > 0) return;
+      const one = countdown(own.length, () => {
         if (failure !== 0) respond({ errorCode: failure });
         else matching(found).then((transactionStates) => respond({ unknownStateFilters, transactionStates }), fail);
-      };
+      });
       for (const partition of own) {
         callTransactionPartition(services, context, partition, call, (code, reply) => {
           for (const each of reply ?? []) found.push(each);
@@ -62,7 +60,6 @@ export const listTransactions =
           one();
         });
       }
-      one();
     }
 
     async function matching(listed: readonly Listed[]): Promise<readonly Listed[]> {

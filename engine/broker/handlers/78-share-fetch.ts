@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { partitionKey } from '../../base/partition-key.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
@@ -86,11 +87,7 @@ function serve(call: Call, session: MemberSession): void {
   }
   const acknowledged = hasAcknowledgements(request) ? namedPartitions(request) : new Map<string, Acknowledged>();
   let gathered: Gathered = new Map();
-  let left = 2;
-  const oneDone = (): void => {
-    left -= 1;
-    if (left === 0) answer(call, session, acknowledged, gathered);
-  };
+  const oneDone = countdown(2, () => answer(call, session, acknowledged, gathered));
   acknowledge(request, context, services, acknowledged.values(), oneDone);
   if (isClosing) endSession(services, session, oneDone);
   else {

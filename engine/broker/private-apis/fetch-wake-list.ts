@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import {
   type FetchWakeListRequest,
@@ -89,12 +90,13 @@ function read(
   answer: (answer: FetchWakeListResponse) => void,
 ) {
   const pages: ReadPage[] = [];
-  let left = questions.length;
+  const oneDone = countdown(questions.length, () =>
+    answer({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) }),
+  );
   for (const [shard, question] of questions.entries()) {
     services.askCalls(shard, { ...question, step: 'read' }, (page) => {
       if (page !== undefined) pages.push(page as ReadPage);
-      left -= 1;
-      if (left === 0) answer({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) });
+      oneDone();
     });
   }
 }

@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import type { Peer } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { endSession, giveBack } from './share-owners.ts';
@@ -17,22 +18,22 @@ export function openSession(
   opened: (session: MemberSession | null) => void,
 ): void {
   const { shares, shard } = services;
-  const shards = services.placement.runningShards;
+  const others = Array.from({ length: services.placement.runningShards }, (_, each) => each).filter(
+    (each) => each !== shard,
+  );
   const session = shares.sessions.open(groupId, memberId, sessionsOf(peer, services));
   let count = shares.sessions.size;
-  let left = shards;
-  const counted = (more: unknown): void => {
-    count += (more as number | undefined) ?? 0;
-    left -= 1;
-    if (left > 0) return;
+  const oneDone = countdown(others.length, () => {
     const fits = count <= services.config().values.number('group.share.max.share.sessions');
     if (!fits) shares.sessions.remove(session);
     opened(fits ? session : null);
-  };
-  for (let other = 0; other < shards; other++) {
-    if (other !== shard) shares.ask(other, { kind: 'share', step: 'opened', groupId, memberId }, counted);
+  });
+  for (const other of others) {
+    shares.ask(other, { kind: 'share', step: 'opened', groupId, memberId }, (sessionCount) => {
+      count += (sessionCount as number | undefined) ?? 0;
+      oneDone();
+    });
   }
-  counted(0);
 }
 
 /** A share session that moves to another shard. Its acquired records stay with the owners of their partitions. */

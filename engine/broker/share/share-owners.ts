@@ -1,4 +1,5 @@
 import type { ThreadIndex } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareItem, ShareQuestion } from '../../protocol/share-calls.ts';
 import type { Access } from '../../security/access.ts';
@@ -43,19 +44,14 @@ export function askShareOwners<About, Answer>(
   answered: (about: About, answer: Answer | undefined) => void,
   done: () => void,
 ): void {
-  let left = 1;
-  const oneDone = (): void => {
-    left -= 1;
-    if (left === 0) done();
-  };
-  for (const [owner, some] of byOwner(all)) {
-    left += 1;
+  const owners = [...byOwner(all)];
+  const oneDone = countdown(owners.length, done);
+  for (const [owner, some] of owners) {
     shares.ask(owner, question(some), (answers) => {
       for (const [index, { about }] of some.entries()) answered(about, (answers as Answer[] | undefined)?.[index]);
       oneDone();
     });
   }
-  oneDone();
 }
 
 /** Partitions that this node no longer leads have no locks here. */

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readAll, StoreError } from '../../base/object-store.ts';
 import { decodeProperties, parseProperties } from '../../metadata/config/properties.ts';
-import { PassingError, send } from './http.ts';
+import { RetriableError, send } from './http.ts';
 import type { AwsCredentials } from './signature.ts';
 import { textOf } from './xml.ts';
 
@@ -151,6 +151,6 @@ export function fromWebIdentity(env: Variables, service: () => URL, nowMs = Date
     }
     const message = `${what} failed: ${answer.status} ${textOf(xml, 'Code')}: ${textOf(xml, 'Message').slice(0, 300)}`;
     const passes = answer.status >= 500 || answer.status === 429;
-    throw passes ? new PassingError('unreachable', message) : new StoreError('forbidden', message);
+    throw passes ? new RetriableError('unreachable', message) : new StoreError('forbidden', message);
   }, nowMs);
 }

@@ -26,7 +26,7 @@ export interface StreamedAnswer {
 }
 
 /** A failure that another try may not have. */
-export class PassingError extends StoreError {
+export class RetriableError extends StoreError {
   /** What the server asked for in Retry-After. */
   readonly waitMs: number;
 
@@ -42,7 +42,7 @@ function failure(request: HttpRequest, error: unknown): StoreError {
   const cause = message === 'aborted' ? 'the connection was cut' : message.trim() || code;
   const text = `${request.what} failed at ${request.origin.host}: ${cause}`;
   const isLasting = /CERT|UNABLE_TO_VERIFY|ERR_INVALID_CHAR/.test(code);
-  return isLasting ? new StoreError('refused', text) : new PassingError('unreachable', text);
+  return isLasting ? new StoreError('refused', text) : new RetriableError('unreachable', text);
 }
 
 function silence(request: HttpRequest): Error {

@@ -6,7 +6,7 @@ import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../b
 import { sizeOf } from '../pieces.ts';
 import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
-import { PassingError, type StreamedAnswer, send } from './http.ts';
+import { RetriableError, type StreamedAnswer, send } from './http.ts';
 import { digest, encodePath, encodeQuery, sign } from './signature.ts';
 import { WideAgent } from './wide-agent.ts';
 import { textOf } from './xml.ts';
@@ -86,7 +86,7 @@ function errorOf(what: string, { status, headers, text }: S3Answer): StoreError 
   const message = `${what} failed: ${cause.replace(/\p{Cc}+/gu, ' ').slice(0, 400)}`;
   const { reason, passes } = reasonOf(status, code);
   if (!passes) return new StoreError(reason, message);
-  return new PassingError(reason, message, Number(headers['retry-after']) * 1000 || 0);
+  return new RetriableError(reason, message, Number(headers['retry-after']) * 1000 || 0);
 }
 
 /** Counts the tries of one request. */
@@ -107,7 +107,7 @@ export class Tries {
 
   /** Waits until the next try may begin, or throws the error. */
   async failed(error: unknown, what: string, signal: StopSignal | undefined): Promise<void> {
-    if (!(error instanceof PassingError)) throw error;
+    if (!(error instanceof RetriableError)) throw error;
     const ownMs = firstWaitMs * 2 ** this.failedCount++ * (1 + Math.random());
     const waitMs = Math.min(Math.max(ownMs, error.waitMs), maxWaitMs);
     const isLast = this.failedCount >= tryCount && error.reason !== 'throttled';
@@ -179,7 +179,7 @@ export class S3Client {
     const refusal = await this.read(request, answer);
     const error = errorOf(what, refusal);
     const isAdapted = this.adaptTo(refusal, signedAt.getTime(), 'content-md5' in own || request.body === undefined);
-    throw isAdapted ? new PassingError(error.reason, error.message) : error;
+    throw isAdapted ? new RetriableError(error.reason, error.message) : error;
   }
 
   /** True if the next try differs in what the server has refused. */

@@ -13,7 +13,7 @@ import {
 } from '../../base/object-store.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
 import { boundsOf, cut, sizeOf } from '../pieces.ts';
-import { PassingError, type StreamedAnswer } from './http.ts';
+import { RetriableError, type StreamedAnswer } from './http.ts';
 import { uploadParts } from './multipart.ts';
 import { type S3Answer, type S3Client, Tries } from './s3-client.ts';
 import { encodePath } from './signature.ts';
@@ -111,7 +111,7 @@ export class S3Store implements ObjectStore {
           tries.reset();
         }
         if (!Number.isFinite(end)) return;
-        if (at < end) throw new PassingError('unreachable', `${target.what} failed: the answer ended early`);
+        if (at < end) throw new RetriableError('unreachable', `${target.what} failed: the answer ended early`);
       } catch (error) {
         await tries.failed(error, target.what, signal);
       } finally {

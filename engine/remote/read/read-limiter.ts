@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slots } from '../slots.ts';
+import { RateLimiter } from '../../base/rate-limiter.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 
 export interface ReadLimits {
   /** remote.log.reader.threads */
@@ -14,15 +15,12 @@ export interface ReadLimits {
 
 /** How many reads of the tier run and wait on a node, and how many bytes they may get from the store. */
 export class ReadLimiter {
-  private readonly clock: Clock;
   private readonly limits: () => ReadLimits;
-  private readonly slots = new Slots(() => this.limits().atOnce);
-  /** The bytes that the quota has not paid for yet, as of `owedAtMs`. */
-  private owedBytes = 0;
-  private owedAtMs = 0;
+  private readonly slots = new Semaphore(() => this.limits().atOnce);
+  private readonly rateLimiter: RateLimiter;
 
   constructor(clock: Clock, limits: () => ReadLimits) {
-    this.clock = clock;
+    this.rateLimiter = new RateLimiter(clock, () => limits().bytesPerSecond);
     this.limits = limits;
   }
 
@@ -31,24 +29,15 @@ export class ReadLimiter {
   }
 
   get isThrottled(): boolean {
-    const { bytesPerSecond, windowMs } = this.limits();
-    return this.settle(0) > (bytesPerSecond * windowMs) / 1000;
+    return this.rateLimiter.waitMs() > this.limits().windowMs;
   }
 
   /** Counts bytes that are asked of the store. */
   charge(bytes: number): void {
-    this.settle(bytes);
+    this.rateLimiter.record(bytes);
   }
 
   run<T>(read: () => Promise<T>): Promise<T> {
     return this.slots.run(read);
-  }
-
-  private settle(bytes: number): number {
-    const nowMs = this.clock.monotonicMs();
-    const paidBytes = nowMs > this.owedAtMs ? ((nowMs - this.owedAtMs) * this.limits().bytesPerSecond) / 1000 : 0;
-    this.owedBytes = Math.max(0, this.owedBytes - paidBytes) + bytes;
-    this.owedAtMs = nowMs;
-    return this.owedBytes;
   }
 }

@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { StateJob, StateJobDone } from '../../groups/share/state-jobs.ts';
 import type { ShareStateClient, StateOutcome } from '../../protocol/share-state.ts';
@@ -10,7 +11,7 @@ export function doStateJob(
   done: (result: StateJobDone) => void,
 ): void {
   const failures = new Map<string, Map<number, StateOutcome>>();
-  let left = job.steps.length;
+  const oneDone = countdown(job.steps.length, () => done({ api: 'shareStateDone', job, failures }));
   for (const { key, start } of job.steps) {
     const one = ({ errorCode, errorMessage }: StateOutcome): void => {
       if (errorCode !== 0) {
@@ -21,8 +22,7 @@ export function doStateJob(
           (failures.get(key.topicId) ?? new Map()).set(key.partition, { errorCode, errorMessage }),
         );
       }
-      left -= 1;
-      if (left === 0) done({ api: 'shareStateDone', job, failures });
+      oneDone();
     };
     if (start === undefined) client.delete(key, one);
     else client.initialize(key, start.stateEpoch, start.startOffset, one);

@@ -1,5 +1,6 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { Logger } from '../../base/logger.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import type { Random } from '../../base/random.ts';
@@ -143,11 +144,8 @@ export class LogCleaner {
     done: () => void,
   ): void {
     const { replicas, slices } = this.options;
-    let left = replicas.directories.length;
-    visitLogs(replicas, slices, rows, cleanerLimits.looksAtOnce, visit, () => {
-      left -= 1;
-      if (left === 0) done();
-    });
+    const oneDone = countdown(replicas.directories.length, done);
+    visitLogs(replicas, slices, rows, cleanerLimits.looksAtOnce, visit, oneDone);
   }
 
   /** Logs of compacted topics that may have become dirty since they were last looked at. */

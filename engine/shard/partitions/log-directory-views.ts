@@ -1,4 +1,5 @@
 import type { DirectoryId } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { VolumeSpace } from '../../base/disk.ts';
 import type { LogDirectoryView } from '../../broker/services.ts';
 import type { LogDirectory } from '../../replica/log-directory.ts';
@@ -14,13 +15,12 @@ export function viewLogDirectories(
   answered: (directories: readonly LogDirectoryView[]) => void,
 ): void {
   const views: LogDirectoryView[] = new Array(directories.length);
-  let left = directories.length;
+  const oneDone = countdown(directories.length, () => answered(views));
   directories.forEach(({ disk }, index) => {
     const one = (space: VolumeSpace | undefined): void => {
       const { totalBytes = -1, usableBytes = -1 } = space ?? {};
       views[index] = { id: ids[index], path: disk.root, isOnline: disk.isOnline(), totalBytes, usableBytes };
-      left -= 1;
-      if (left === 0) answered(views);
+      oneDone();
     };
     if (askSpace === undefined || !disk.isOnline()) one(undefined);
     else askSpace(disk.root, one);

@@ -1,3 +1,4 @@
+import { countdown } from '../../base/countdown.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
 import type {
@@ -108,11 +109,7 @@ function forEach<Item extends PartitionItem, Answer>(
   onlyOfLeader = true,
 ): void {
   const answers: Answer[] = new Array(items.length);
-  let left = items.length + 1;
-  const one = (): void => {
-    left -= 1;
-    if (left === 0) answer(answers);
-  };
+  const one = countdown(items.length, () => answer(answers));
   items.forEach((item, index) => {
     const { row, topicGeneration } = item;
     const partition = onlyOfLeader ? replicas.find(row, topicGeneration) : replicas.findReplica(row, topicGeneration);
@@ -134,7 +131,6 @@ function forEach<Item extends PartitionItem, Answer>(
       });
     });
   });
-  one();
 }
 
 const failedLookup = (code: number): ListOffsetsAnswer => ({
@@ -242,13 +238,11 @@ function alterLogDirs(
   answer: (answers: AlterLogDirAnswer[]) => void,
 ): void {
   const answers: AlterLogDirAnswer[] = new Array(items.length);
-  let left = items.length;
-  if (left === 0) answer(answers);
+  const oneDone = countdown(items.length, () => answer(answers));
   items.forEach(({ topic, partition, directory }, index) => {
     alterLogDirectory(replicas, topic, partition, directory, (code) => {
       answers[index] = { errorCode: code };
-      left -= 1;
-      if (left === 0) answer(answers);
+      oneDone();
     });
   });
 }

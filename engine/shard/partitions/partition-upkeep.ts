@@ -1,5 +1,6 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { Logger } from '../../base/logger.ts';
 import { upkeepLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
@@ -210,17 +211,16 @@ export class PartitionUpkeep {
     const rows = yield* this.ownRows(
       (row) => this.replicas.isLive(row) || looksAtAll || runtime.nextRetentionMs(row) <= wallMs,
     );
-    let left = this.replicas.directories.length;
+    const oneDone = countdown(this.replicas.directories.length, () => {
+      this.isWalking = false;
+    });
     visitLogs(
       this.replicas,
       this.slices,
       rows,
       upkeepLimits.visitsAtOnce,
       (partition, next) => this.applyRetention(partition, next),
-      () => {
-        left -= 1;
-        if (left === 0) this.isWalking = false;
-      },
+      oneDone,
     );
   }
 

@@ -1,4 +1,5 @@
 import type { NodeId, ThreadIndex } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
@@ -48,11 +49,7 @@ export class LocalCoordinators {
     const results = new Array<StateResult>(steps.length).fill(elsewhere);
     const topicRow = topics.findByNameString(shareStateTopic);
     const byPartition = Map.groupBy(topicRow < 0 ? [] : steps.keys(), (i) => this.partitionOf(steps[i]!.key, topicRow));
-    let left = 1;
-    const one = (): void => {
-      left -= 1;
-      if (left === 0) done(results);
-    };
+    const one = countdown(1, () => done(results));
     for (const [partition, indexes] of byPartition) {
       const row = topics.partitionRow(topicRow, partition);
       if (partitions.leader(row) !== nodeId) continue;
@@ -60,7 +57,7 @@ export class LocalCoordinators {
       const topicGeneration = topics.generationOf(topicRow);
       for (let from = 0; from < indexes.length; from += stepsPerQuestion) {
         const some = indexes.slice(from, from + stepsPerQuestion);
-        left += 1;
+        one.add();
         ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (given) => {
           const answer = given as MachineAnswer<readonly StateResult[]> | undefined;
           const code = answer?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE;

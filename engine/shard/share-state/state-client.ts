@@ -164,9 +164,9 @@ export class StateClient implements ShareStateService {
     const { step, callers, giveUpAtMs } = line.calls[0]!;
     line.isSent = false;
     // The coordinator may not have heard of a new topic yet.
-    const mayPass =
+    const isRetriable =
       passing.has(result.errorCode) || (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
-    if (mayPass && !this.isClosed && clock.monotonicMs() < giveUpAtMs) {
+    if (isRetriable && !this.isClosed && clock.monotonicMs() < giveUpAtMs) {
       clock.schedule(line.pauseMs, () => this.send(line));
       line.pauseMs = Math.min(2 * line.pauseMs, longestPauseMs);
       return;
@@ -175,7 +175,7 @@ export class StateClient implements ShareStateService {
     line.calls.shift();
     if (line.calls.length === 0) this.lines.delete(line.id);
     else this.send(line);
-    for (const done of callers) done(mayPass ? unavailable : result);
+    for (const done of callers) done(isRetriable ? unavailable : result);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { countdown } from '../../base/countdown.ts';
 import { FreshMap } from '../../base/fresh-map.ts';
 import type { ProducePort } from '../../broker/ports.ts';
 import type { ShareServices } from '../../broker/share/share-services.ts';
@@ -198,12 +199,11 @@ export class ShardShares {
     act: (share: LedShare, item: Item, done: (outcome: ShareOutcome) => void) => void,
   ): void {
     const outcomes: ShareOutcome[] = new Array(items.length);
-    let left = items.length;
+    const oneDone = countdown(items.length, () => answer(outcomes));
     items.forEach((item, index) => {
       const done = (outcome: ShareOutcome): void => {
         outcomes[index] = outcome;
-        left -= 1;
-        if (left === 0) answer(outcomes);
+        oneDone();
       };
       const share = this.find(groupId, item);
       if (share === undefined) done(notLoaded);

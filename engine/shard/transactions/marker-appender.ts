@@ -1,6 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { MarkerItem } from '../../broker/transaction-questions.ts';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../protocol/records/control-records.ts';
@@ -27,14 +28,12 @@ export class MarkerAppender {
   /** Answers one error code for each marker when all are committed or refused. */
   write(items: readonly MarkerItem[], answer: (codes: readonly number[]) => void): void {
     const codes: number[] = new Array(items.length).fill(0);
-    let left = items.length;
-    if (left === 0) answer(codes);
+    const oneDone = countdown(items.length, () => answer(codes));
     const completed = (index: number, code: number): void => {
       codes[index] = code;
       const { row, producerId, isCommit } = items[index]!;
       if (code === 0) this.options.ended(row, producerId, isCommit);
-      left -= 1;
-      if (left === 0) answer(codes);
+      oneDone();
     };
     const sink: AppendSink = { written: () => {}, completed };
     items.forEach((item, index) => {

@@ -1,4 +1,5 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import {
   type TransactionAnswer,
   type TransactionQuestion,
@@ -66,25 +67,25 @@ export class TransactionSearch {
     const coordinators = this.coordinators();
     const found = new Map<bigint, Set<string>>();
     let isWhole = true;
-    let left = 1;
-    const one: Done = (isAnswered) => {
-      isWhole &&= isAnswered;
-      left -= 1;
-      if (left > 0) return;
+    const oneDone = countdown(1, () => {
       const isSame = JSON.stringify(coordinators) === JSON.stringify(this.coordinators());
       answered(isWhole && isSame ? found : null);
+    });
+    const one: Done = (isAnswered) => {
+      isWhole &&= isAnswered;
+      oneDone();
     };
     for (const [leader, own] of Map.groupBy(coordinators, (each) => each.leader)) {
       if (leader === this.options.nodeId) {
-        left += own.length;
+        oneDone.add(own.length);
         for (const coordinator of own) this.searchHere(coordinator, producerIds, found, one);
       } else {
-        left += 1;
+        oneDone.add();
         if (leader < 0) one(false);
         else this.searchAt(leader, producerIds, found, one);
       }
     }
-    one(true);
+    oneDone();
   }
 
   private coordinators(): Coordinator[] {

@@ -1,4 +1,5 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
+import { countdown } from '../../base/countdown.ts';
 import { repeat } from '../../base/repeat.ts';
 import { type PartitionRuntime, unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
@@ -35,15 +36,14 @@ export function askOwnersOf(
     return isKnown ? placement.shardOf(topics.nameHashOf(topicRow), partition) : -1;
   });
   byOwner.delete(-1);
-  let left = byOwner.size;
-  if (left === 0) answered(answers);
+  const oneDone = countdown(byOwner.size, () => answered(answers));
   for (const [owner, indexes] of byOwner) {
     const own = indexes.map((index) => positions[index]!);
     ask(owner, own, (given) => {
       for (const [at, index] of indexes.entries()) {
         answers[index] = (given as UnreadAnswer[] | undefined)?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
       }
-      if (--left === 0) answered(answers);
+      oneDone();
     });
   }
 }

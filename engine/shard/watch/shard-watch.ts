@@ -1,5 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Timer } from '../../base/clock.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { Slices } from '../../base/slices.ts';
 import { ClientTelemetry } from '../../broker/client-telemetry.ts';
 import { TrafficCounts } from '../../broker/traffic-counts.ts';
@@ -86,11 +87,11 @@ export class ShardWatch implements WatchServices {
   load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
     const { placement } = this.shard.metadata;
     const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
-    let left = shards.length;
+    const oneDone = countdown(shards.length, () => answered({ shards, handoffs: placement.handoffs }));
     for (const shard of shards.keys()) {
       this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
         shards[shard] = (load as ShardLoad | undefined) ?? null;
-        if (--left === 0) answered({ shards, handoffs: placement.handoffs });
+        oneDone();
       });
     }
   }

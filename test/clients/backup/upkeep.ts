@@ -134,12 +134,12 @@ test('create, list, verify and prune, with a pin', async (t) => {
   const pinned = { backupId: ids[0]!, clusterId: 'other', topics: ['kept'], createdAtMs: 1 };
   const pin = await pinBackup(new BackupPlace(new DirectoryStore(place)), pinned);
   assert.match(await millrace(`backup list --from ${place}`), new RegExp(`^ID .*\n${ids[0]} .* kept .* ${pin}\n`));
-  assert.match(await millrace(`backup list ${ids[1]} --from ${place}`), /\nkept .* 2\.\d MB\n$/);
+  assert.match(await millrace(`backup list ${ids[1]} --from ${place}`), /\nkept .* 2\.\d\d? MB\n$/);
   const before = filesIn(place);
   const plan = await millrace(`backup prune --from ${place} --keep-last 1 --dry-run`);
   assert.match(
     plan,
-    new RegExp(`^Would remove backup ${ids[1]}\nBackup ${ids[0]} stays.*\n.* 4 unused objects, 2.\\d MB; 3 kept`),
+    new RegExp(`^Would remove backup ${ids[1]}\nBackup ${ids[0]} stays.*\n.* 4 unused objects, 2.\\d\\d? MB; 3 kept`),
   );
   assert.deepEqual(filesIn(place), before);
   assert.equal(

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { patiently } from '../../../cli/millrace/restore/leader.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { readStored } from '../../../client/read-stored.ts';
+import { withRetries } from '../../../client/with-retries.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -34,7 +34,7 @@ export async function tryProduce(client: Client, to: TopicPartition, records: Ui
 
 /** Returns the batch's offset. */
 export function produce(client: Client, to: TopicPartition, records: Uint8Array): Promise<number> {
-  return patiently(async () => {
+  return withRetries(async () => {
     const { errorCode: code, baseOffset } = await tryProduce(client, to, records);
     refuseError(code, to.topic);
     return Number(baseOffset);
@@ -42,7 +42,7 @@ export function produce(client: Client, to: TopicPartition, records: Uint8Array)
 }
 
 export async function offsetOf(client: Client, of: TopicPartition, at: 'earliest' | 'latest'): Promise<number> {
-  return (await patiently(() => client.admin.offsets([{ ...of, at }])))[0]!.offset;
+  return (await withRetries(() => client.admin.offsets([{ ...of, at }])))[0]!.offset;
 }
 
 /** The batches as the leader or another replica has them, each as its last offset and its SHA-256. */
@@ -74,7 +74,7 @@ export async function storedOf(client: Client, of: TopicPartition, node?: number
 
 /** The offsets that a consumer with read_committed gets. */
 export function committedOf(client: Client, of: TopicPartition): Promise<number[]> {
-  return patiently(() => Array.fromAsync(readStored(client, of), ({ offset }) => offset));
+  return withRetries(() => Array.fromAsync(readStored(client, of), ({ offset }) => offset));
 }
 
 export async function hasOpenTransaction(client: Client, of: TopicPartition): Promise<boolean> {

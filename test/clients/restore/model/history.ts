@@ -1,10 +1,10 @@
 /** A random history of a cluster, done to a real one and to the model. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import { alterConfigs } from '../../../../client/alter-configs.ts';
 import { resourceType } from '../../../../client/describe-configs.ts';
 import { deleteGroup, setGroupOffsets } from '../../../../client/groups.ts';
+import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { offsetOf } from '../scene.ts';
@@ -191,7 +191,7 @@ export class History {
   private commit(): Promise<string | null> {
     return this.inPartition(async (to) => {
       const [group, offset] = [pick(this.random, groupNames.slice(0, 2)), await this.anyOffset(to)];
-      await patiently(() => setGroupOffsets(this.site.client, group, [{ ...to, offset }]));
+      await withRetries(() => setGroupOffsets(this.site.client, group, [{ ...to, offset }]));
       to.log.offsets[group] = offset;
       return `${group} ${offset}`;
     });

@@ -1,11 +1,11 @@
 /** A cluster of one node, the commands that the model runs on it, and what it holds. */
 import assert from 'node:assert/strict';
 import type { RestoreDifference } from '../../../../cli/millrace/restore/differences.ts';
-import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import { type Client, connect } from '../../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { groupOffsets } from '../../../../client/groups.ts';
 import { readStored } from '../../../../client/read-stored.ts';
+import { withRetries } from '../../../../client/with-retries.ts';
 import { MillraceHere } from '../../../support/clients/millrace-here.ts';
 import { TestCluster } from '../../../support/nodes/cluster.ts';
 import { startMillrace } from '../../../support/nodes/millrace.ts';
@@ -91,7 +91,7 @@ export class Site {
       const from = { topic, partition };
       const startOffset = await offsetOf(client, from, 'earliest');
       assert.ok(!(await hasOpenTransaction(client, from)), `${topic}-${partition} has an open transaction`);
-      const records = (await patiently(() => Array.fromAsync(readStored(client, from)))).map(
+      const records = (await withRetries(() => Array.fromAsync(readStored(client, from)))).map(
         ({ offset, key, value }) => {
           return { offset, key: Buffer.from(key!).toString(), value: value && Buffer.from(value).toString() };
         },

@@ -1,9 +1,9 @@
 /** Producers whose every request is the test's, so that the model knows each offset. */
 import assert from 'node:assert/strict';
-import { patiently } from '../../../../cli/millrace/restore/leader.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
 import { refuseError } from '../../../../client/errors.ts';
+import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
@@ -49,7 +49,7 @@ export class Writer {
       builder.append(timeMs, Buffer.from(key), value === null ? null : Buffer.from(value), padding);
     const topicData = [{ name: to.topic, partitionData: [{ index: to.partition, records: builder.build(checksum) }] }];
     const request = { transactionalId: id, acks: -1, timeoutMs: 30_000, topicData };
-    return patiently(async () => {
+    return withRetries(async () => {
       const { responses } = await client.call(apiKey.Produce, request, { leaderOf: to, newestVersion: version });
       const { errorCode: code, baseOffset } = responses[0]!.partitionResponses[0]!;
       refuseError(code, to.topic);

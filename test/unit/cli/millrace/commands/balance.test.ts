@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sizeText } from '../../../../../cli/millrace/balance/explain.ts';
+import { sizeText } from '../../../../../cli/kit/size-text.ts';
 import { parseRate } from '../../../../../cli/millrace/commands/balance.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 

@@ -1,7 +1,7 @@
-import { Fifo } from '../base/fifo.ts';
+import { Fifo } from './fifo.ts';
 
 /** Lets a limited number of tasks run at a time, in the order of their arrival. The limit may change. */
-export class Slots {
+export class Semaphore {
   private readonly limit: () => number;
   private readonly waiting = new Fifo<() => void>();
   private busyCount = 0;
@@ -14,16 +14,27 @@ export class Slots {
     return this.waiting.length;
   }
 
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    await new Promise<void>((resolve) => {
-      this.waiting.push(resolve);
+  /** Resolves with the function that releases the permit. Only its first call counts. */
+  acquire(): Promise<() => void> {
+    let isReleased = false;
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      this.busyCount--;
+      this.admit();
+    };
+    return new Promise((resolve) => {
+      this.waiting.push(() => resolve(release));
       this.admit();
     });
+  }
+
+  async run<T>(task: () => Promise<T>): Promise<T> {
+    const release = await this.acquire();
     try {
       return await task();
     } finally {
-      this.busyCount--;
-      this.admit();
+      release();
     }
   }
 

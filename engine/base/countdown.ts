@@ -1,0 +1,22 @@
+export interface Countdown {
+  /** Reports that one of the awaited operations is done. */
+  (): void;
+  /** Awaits more operations. The countdown must not have completed, so start it with one for the code that adds. */
+  add(count?: number): void;
+}
+
+/**
+ * Joins callbacks: `done` runs when the result has been called `count` times, or at once for a count of 0. It allocates
+ * closures, so the produce and fetch paths keep counters of their own.
+ */
+export function countdown(count: number, done: () => void): Countdown {
+  let remaining = count;
+  const oneDone = (): void => {
+    if (--remaining === 0) done();
+  };
+  oneDone.add = (more = 1): void => {
+    remaining += more;
+  };
+  if (count === 0) done();
+  return oneDone;
+}

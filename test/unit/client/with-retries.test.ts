@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { type RetryOptions, withRetries } from '../../../client/with-retries.ts';
+
+/** Fails with each error in turn, and then returns whether the last attempt was a retry. */
+function failing(errors: Error[], options?: RetryOptions): Promise<boolean> {
+  return withRetries(async (isRetry) => {
+    if (errors.length > 0) throw errors.shift();
+    return isRetry;
+  }, options);
+}
+
+const coded = (code: number) => new KafkaError(code, 'test');
+
+test('retriable errors are retried', async () => {
+  assert.equal(await failing([]), false);
+  const errors = [
+    coded(errorCode.NOT_LEADER_OR_FOLLOWER),
+    coded(errorCode.BROKER_NOT_AVAILABLE),
+    new NoAnswer('timeout', 'slow'),
+  ];
+  assert.equal(await failing(errors), true);
+});
+
+test('other errors, fatal codes, the timeout and the signal end the retries', async () => {
+  const corrupt = errorCode.CORRUPT_MESSAGE;
+  await assert.rejects(failing([coded(errorCode.TOPIC_AUTHORIZATION_FAILED)]), /AUTHORIZATION/);
+  await assert.rejects(failing([new NoAnswer('closed', 'closed')]), NoAnswer);
+  await assert.rejects(failing([coded(corrupt)], { fatalCodes: [corrupt] }), /CORRUPT/);
+  await assert.rejects(failing([coded(corrupt), coded(corrupt), coded(corrupt)], { timeoutMs: 0 }), /CORRUPT/);
+  await assert.rejects(failing([coded(corrupt)], { signal: AbortSignal.abort() }), { name: 'AbortError' });
+});

@@ -4,7 +4,7 @@ import { countdown } from '../base/countdown.ts';
 import { limits } from '../base/limits.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
-import type { PartitionQuestion } from './partition-questions.ts';
+import type { PartitionRequestFor } from './partition-questions.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -60,7 +60,7 @@ export interface OwnerItem<Item, Answer> {
 
 export interface OwnerQuestion<Item, Answer> {
   readonly items: readonly OwnerItem<Item, Answer>[];
-  ask(items: readonly Item[]): PartitionQuestion;
+  ask(items: readonly Item[]): PartitionRequestFor<Answer>;
   /** Called when all items have their answer. */
   done(): void;
   /** The most items in one message; a longer question takes several messages, one after the other. */
@@ -100,6 +100,7 @@ function askOwner<Item, Answer>(
     const some = items.slice(from, from + step);
     const message = question.ask(some.map(({ item }) => item));
     services.askPartition(owner, message, (given) => {
+      // The type of `ask` guarantees that the request has these results.
       const answers = given as readonly Answer[] | undefined;
       guarded(services, request, () => {
         assert(answers === undefined || answers.length === some.length, 'a shard answered another number of items');

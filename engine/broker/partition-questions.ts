@@ -1,6 +1,7 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
 import type { RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
-import type { WakeListCursor } from '../protocol/wake-list.ts';
+import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
+import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';
 
 /** Rare questions to the shard that owns a partition, as plain data, because they may go to another thread. */
 export type PartitionQuestion =
@@ -26,6 +27,27 @@ export type PartitionQuestion =
       readonly brokerEpoch: number;
     }
   | { readonly kind: 'alterLogDirs'; readonly items: readonly AlterLogDirItem[] };
+
+/** The result of one item, by the kind of the request. A response has one result for each item, in their order. */
+export interface PartitionResults {
+  readonly listOffsets: ListOffsetsAnswer;
+  readonly epochEnds: EpochEndAnswer;
+  readonly deleteRecords: DeleteRecordsAnswer;
+  readonly restore: RestoreBatchesResponse;
+  readonly producers: ProducersAnswer;
+  readonly logSizes: LogSizeAnswer;
+  readonly joins: boolean;
+  readonly alterLogDirs: AlterLogDirAnswer;
+}
+
+export type PartitionResponse<Request extends PartitionQuestion> = readonly PartitionResults[Request['kind']][];
+
+/** The requests whose items have this result. */
+export type PartitionRequestFor<Result> = {
+  [Kind in keyof PartitionResults]: PartitionResults[Kind] extends Result
+    ? Extract<PartitionQuestion, { kind: Kind }>
+    : never;
+}[keyof PartitionResults];
 
 export interface PartitionItem {
   readonly row: PartitionRow;
@@ -122,3 +144,11 @@ export interface WakeListQuery {
   readonly follower: NodeId;
   readonly cursor: WakeListCursor;
 }
+
+export interface TimedWakeListPage extends WakeListPage {
+  /** On the clock that all threads share. */
+  readonly readAtMs: number;
+}
+
+/** A `read` returns a page, and a `wait` returns true. Undefined: no partition sleeps on this broker. */
+export type WakeListResult = TimedWakeListPage | true | undefined;

@@ -22,7 +22,7 @@ import type { TokenServices } from './handlers/delegation-tokens.ts';
 import type { LogInServices } from './log-in.ts';
 import type { LongAnswers } from './long-answers.ts';
 import type { LostClients } from './lost-clients.ts';
-import type { PartitionQuestion, WakeListQuery } from './partition-questions.ts';
+import type { PartitionQuestion, PartitionResponse, WakeListQuery, WakeListResult } from './partition-questions.ts';
 import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
@@ -77,9 +77,13 @@ export interface BrokerServices {
     created: (results: readonly CreatableTopicResult[]) => void,
   ): void;
   /** Asks the owner of a partition a rare question. Undefined: the owner died before it could answer. */
-  askPartition(owner: ThreadIndex, question: PartitionQuestion, answered: (answer: unknown) => void): void;
+  askPartition(
+    owner: ThreadIndex,
+    question: PartitionQuestion,
+    answered: (answer: PartitionResponse<PartitionQuestion> | undefined) => void,
+  ): void;
   /** Asks a shard for its calls to followers. Undefined: it died before it could answer. */
-  askCalls(shard: ThreadIndex, question: WakeListQuery, answered: (answer: unknown) => void): { cancel(): void };
+  askCalls(shard: ThreadIndex, question: WakeListQuery, answered: (answer: WakeListResult) => void): { cancel(): void };
   /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**

@@ -1,4 +1,5 @@
 /** What the shard of a connection asks the owners of share partitions, as plain data. Offsets are numbers. */
+import type { ShareProgress } from './share-progress.ts';
 
 /** How a member acknowledges a record (KIP-932); `renew` is of KIP-1222. */
 export const acknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
@@ -75,10 +76,21 @@ export type ShareQuestion =
   | (OfMember<ShareItem & { readonly acquired: readonly Acquired[] }> & { readonly step: 'giveBack' })
   /** The member's session has ended. */
   | (OfMember<ShareItem> & { readonly step: 'leave' })
-  /** Answered with a `ShareProgress` or null for each item. */
   | (OfMember<ShareItem> & { readonly step: 'progress' })
   /** The member opens a session on another shard. Answered with the number of sessions that stay on this one. */
   | { readonly kind: 'share'; readonly step: 'opened'; readonly groupId: string; readonly memberId: string };
+
+/** The response to each step. */
+export interface ShareResponses {
+  readonly fetch: readonly ShareDelivery[];
+  readonly stop: null;
+  readonly acknowledge: readonly ShareOutcome[];
+  readonly giveBack: readonly ShareOutcome[];
+  readonly leave: readonly ShareOutcome[];
+  /** Null for a partition that no member uses. */
+  readonly progress: readonly (ShareProgress | null)[];
+  readonly opened: number;
+}
 
 export function acquiredCount(acquired: readonly Acquired[]): number {
   let count = 0;

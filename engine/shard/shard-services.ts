@@ -2,7 +2,6 @@ import type { DirectoryId } from '../base/brands.ts';
 import { noPatterns } from '../base/patterns.ts';
 import { authentication } from '../broker/authentication.ts';
 import type { FetchSessionCache } from '../broker/fetch-sessions.ts';
-import type { GroupAnswer } from '../broker/group-questions.ts';
 import { LongAnswers } from '../broker/long-answers.ts';
 import { LostClients } from '../broker/lost-clients.ts';
 import type { ProducePort } from '../broker/ports.ts';
@@ -11,7 +10,6 @@ import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { ShareServices } from '../broker/share/share-services.ts';
 import type { TrafficSample } from '../broker/traffic-sample.ts';
-import type { MarkerQuestion, TransactionAnswer } from '../broker/transaction-questions.ts';
 import type { WatchServices } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
@@ -155,14 +153,12 @@ function questionsToOwners({
       questions.ask(owner, question, answered);
     },
     askCalls: (shard, question, answered) => questions.ask(shard, question, answered),
-    askGroups: (owner, question, answered) =>
-      questions.ask(owner, question, (answer) => answered(answer as GroupAnswer | undefined)),
+    askGroups: (owner, question, answered) => questions.ask(owner, question, answered),
     askTransactions: (owner, question, answered) => {
-      questions.ask(owner, question, (answer) => answered(answer as TransactionAnswer | undefined));
+      questions.ask(owner, question, answered);
     },
     writeMarkers: (owner, items, answered) => {
-      const question: MarkerQuestion = { kind: 'markers', items };
-      questions.ask(owner, question, (codes) => answered(codes as readonly number[] | undefined));
+      questions.ask(owner, { kind: 'markers', items }, answered);
     },
   };
 }

@@ -1,6 +1,5 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { PartitionData } from '../../protocol/generated/share-acknowledge-response.js';
-import type { ShareQuestion } from '../../protocol/share-calls.ts';
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { HandlerOf } from '../handler.ts';
@@ -27,10 +26,10 @@ export const handleDescribeShareProgress: HandlerOf<'ShareAcknowledge'> = (reque
     if (typeof place === 'number') add(about, place);
     else placed.push({ place, about });
   }
-  askShareOwners<PartitionById, ShareProgress | null>(
+  askShareOwners(
     services,
     placed,
-    (some): ShareQuestion => ({ kind: 'share', step: 'progress', groupId, memberId: '', items: some.map(itemOf) }),
+    (some) => ({ kind: 'share', step: 'progress', groupId, memberId: '', items: some.map(itemOf) }) as const,
     (about, progress) => add(about, progress === undefined ? errorCode.REQUEST_TIMED_OUT : 0, progress),
     () => respond(made.response(services.shares.lockMsOf(groupId))),
   );

@@ -5,19 +5,13 @@ import {
   type FetchWakeListRequest,
   type FetchWakeListResponse,
   noCursor,
-  type WakeListPage,
   type WakeListPartition,
 } from '../../protocol/wake-list.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { JoinItem, WakeListQuery } from '../partition-questions.ts';
+import type { JoinItem, TimedWakeListPage, WakeListQuery } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-
-interface ReadPage extends WakeListPage {
-  /** On the clock that all threads share. */
-  readonly readAtMs: number;
-}
 
 const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins: [] };
 
@@ -89,13 +83,13 @@ function read(
   services: BrokerServices,
   answer: (answer: FetchWakeListResponse) => void,
 ) {
-  const pages: ReadPage[] = [];
+  const pages: TimedWakeListPage[] = [];
   const oneDone = countdown(questions.length, () =>
     answer({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) }),
   );
   for (const [shard, question] of questions.entries()) {
     services.askCalls(shard, { ...question, step: 'read' }, (page) => {
-      if (page !== undefined) pages.push(page as ReadPage);
+      if (typeof page === 'object') pages.push(page);
       oneDone();
     });
   }

@@ -89,8 +89,7 @@ export class Gathering {
       { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, terms },
       (answer) => {
         this.open.splice(this.open.indexOf(asked), 1);
-        const deliveries =
-          (answer as ShareDelivery[] | undefined) ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
+        const deliveries = answer ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
         const into = this.isOver ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
         if (this.isOver) {

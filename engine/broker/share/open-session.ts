@@ -30,7 +30,7 @@ export function openSession(
   });
   for (const other of others) {
     shares.ask(other, { kind: 'share', step: 'opened', groupId, memberId }, (sessionCount) => {
-      count += (sessionCount as number | undefined) ?? 0;
+      count += sessionCount ?? 0;
       oneDone();
     });
   }

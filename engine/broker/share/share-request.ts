@@ -109,7 +109,7 @@ export function acknowledge(
     else if (typeof place === 'number') about.outcome = { errorCode: place, errorMessage: null };
     else if (about.batches.length > 0) placed.push({ place, about });
   }
-  const question = (some: readonly Placed<Acknowledged>[]): ShareQuestion => {
+  const question = (some: readonly Placed<Acknowledged>[]): ShareQuestion & { step: 'acknowledge' } => {
     const items = some.map((one) => ({ ...itemOf(one), batches: one.about.batches }));
     return { kind: 'share', step: 'acknowledge', groupId: request.groupId!, memberId: request.memberId!, items };
   };

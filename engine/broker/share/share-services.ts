@@ -1,12 +1,16 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { ShareQuestion } from '../../protocol/share-calls.ts';
+import type { ShareQuestion, ShareResponses } from '../../protocol/share-calls.ts';
 import type { ShareSessions } from './share-sessions.ts';
 
 /** What ShareFetch and ShareAcknowledge need from their shard. */
 export interface ShareServices {
   readonly sessions: ShareSessions;
   /** `answered` may be called at once. It gets undefined if the other shard died before it could answer. */
-  ask(owner: ThreadIndex, question: ShareQuestion, answered: (answer: unknown) => void): void;
+  ask<Request extends ShareQuestion>(
+    owner: ThreadIndex,
+    question: Request,
+    answered: (answer: ShareResponses[Request['step']] | undefined) => void,
+  ): void;
   /** A session has ended with its connection. */
   countEviction(): void;
   /** How long the locks of a group last. */

@@ -62,9 +62,9 @@ export class PlacedQuestions {
     let hasOwnerDied = false;
     for (const [owner, indexes] of byOwner) {
       const items = indexes.map((index) => question.items[index]);
-      this.options.questions.ask(owner, { ...question, items }, (given) => {
+      this.options.questions.ask(owner, { ...question, items } as ItemQuestion, (given) => {
         if (given === undefined) hasOwnerDied = true;
-        else for (const [at, index] of indexes.entries()) answers[index] = (given as readonly unknown[])[at];
+        else for (const [at, index] of indexes.entries()) answers[index] = given[at];
         if (--left === 0) answer(hasOwnerDied ? undefined : answers);
       });
     }

@@ -14,9 +14,11 @@ import type {
   LogSizeAnswer,
   PartitionItem,
   PartitionQuestion,
+  PartitionResponse,
   ProducersAnswer,
   ProducersItem,
   WakeListQuery,
+  WakeListResult,
 } from '../../broker/partition-questions.ts';
 import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -31,7 +33,7 @@ import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 export function answerPartitionQuestion(
   replicas: ShardReplicas,
   question: PartitionQuestion,
-  answer: (answers: unknown) => void,
+  answer: (answers: PartitionResponse<PartitionQuestion>) => void,
 ): void {
   switch (question.kind) {
     case 'listOffsets':
@@ -86,7 +88,7 @@ export function answerPartitionQuestion(
 export function answerCallQuestion(
   { sleepers }: ShardReplicas,
   { step, follower, cursor }: WakeListQuery,
-  answer: (answer: unknown) => void,
+  answer: (answer: WakeListResult) => void,
   sharedMs: () => number,
 ): (() => void) | undefined {
   if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => answer(true));

@@ -1,12 +1,13 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Mesh } from '../../threads/mesh.ts';
 import type { AnswerMessage, AskMessage, CancelMessage } from '../../threads/messages.ts';
+import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 
 /**
  * Answers a question that another thread (or this one) asks, at once or later. The function returned cancels the
  * question: it may be called until there is an answer, and then none is needed.
  */
-export type Answerer = (question: object, answer: (answer: unknown) => void) => (() => void) | undefined;
+export type Answerer = (question: ShardRequest, answer: (answer: unknown) => void) => (() => void) | undefined;
 
 /** Cancels a question: its answer is no longer waited for. */
 export interface Asked {
@@ -28,9 +29,15 @@ export class Questions {
   }
 
   /**
-   * `answered` gets undefined if the thread died before it could answer, or if the question or the answer is too large.
+   * `onResponse` gets undefined if the thread died before it could answer, or if the question or the answer is too large.
    */
-  ask(thread: ThreadIndex, question: object, answered: (answer: unknown) => void): Asked {
+  ask<Request extends ShardRequest>(
+    thread: ThreadIndex,
+    question: Request,
+    onResponse: (response: ShardResponse<Request> | undefined) => void,
+  ): Asked {
+    // A control message has no type, so both ends rely on `ShardResponse`.
+    const answered = onResponse as (answer: unknown) => void;
     if (thread === this.mesh.self) return this.askHere(question, answered);
     const id = this.nextId;
     this.nextId += 1;
@@ -51,7 +58,7 @@ export class Questions {
   asked(thread: ThreadIndex, { id, question }: AskMessage): void {
     const asker = this.mesh.link(thread);
     let isAnswered = false;
-    const cancel = this.answerer(question, (answer) => {
+    const cancel = this.answerer(question as ShardRequest, (answer) => {
       isAnswered = true;
       // The questions of the dead thread's successor have the same numbers.
       if (asker.isDead) return;
@@ -89,7 +96,7 @@ export class Questions {
     }
   }
 
-  private askHere(question: object, answered: (answer: unknown) => void): Asked {
+  private askHere(question: ShardRequest, answered: (answer: unknown) => void): Asked {
     let isOver = false;
     const cancel = this.answerer(question, (answer) => {
       if (isOver) return;

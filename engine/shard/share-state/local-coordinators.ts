@@ -21,7 +21,11 @@ export interface ShareStateQuestion extends MachineQuestion<readonly StateStep[]
 export interface LocalCoordinatorsOptions {
   readonly nodeId: NodeId;
   readonly metadata: SharedMetadata;
-  ask(owner: ThreadIndex, question: ShareStateQuestion, answered: (answer: unknown) => void): void;
+  ask(
+    owner: ThreadIndex,
+    question: ShareStateQuestion,
+    answered: (answer: MachineAnswer<readonly StateResult[]> | undefined) => void,
+  ): void;
 }
 
 /** The steps of one question, and their results, must fit a message between threads. */
@@ -58,8 +62,7 @@ export class LocalCoordinators {
       for (let from = 0; from < indexes.length; from += stepsPerQuestion) {
         const some = indexes.slice(from, from + stepsPerQuestion);
         one.add();
-        ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (given) => {
-          const answer = given as MachineAnswer<readonly StateResult[]> | undefined;
+        ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (answer) => {
           const code = answer?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE;
           for (const [place, i] of some.entries()) results[i] = answer?.reply?.[place] ?? stateResult(code);
           one();

@@ -6,6 +6,7 @@ import type { ShareServices } from '../../broker/share/share-services.ts';
 import { ShareSessions } from '../../broker/share/share-sessions.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { ShareResponses } from '../../protocol/share-calls.ts';
 import {
   type ShareFetchQuestion,
   type ShareItem,
@@ -80,13 +81,17 @@ export class ShardShares {
     };
     this.services = {
       sessions: new ShareSessions(),
-      ask: (owner, question, answered) => questions.ask(owner, question, answered),
+      // The compiler does not resolve `ShardResponse` for a generic request.
+      ask: (owner, question, answered) => questions.ask(owner, question, answered as (answer: unknown) => void),
       countEviction: () => metrics.add('shareEvictions', 1),
       lockMsOf: (groupId) => settings.of(groupId).lockMs,
     };
   }
 
-  answer(question: ShareQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
+  answer(
+    question: ShareQuestion,
+    answer: (answer: ShareResponses[ShareQuestion['step']]) => void,
+  ): (() => void) | undefined {
     switch (question.step) {
       case 'fetch':
         return this.fetch(question, answer);
@@ -170,7 +175,7 @@ export class ShardShares {
     return share;
   }
 
-  private fetch(question: ShareFetchQuestion, answer: (answer: unknown) => void): () => void {
+  private fetch(question: ShareFetchQuestion, answer: (deliveries: ShareResponses['fetch']) => void): () => void {
     const { fetchId, groupId, memberId, items, terms } = question;
     const fetch = new WaitingFetch(memberId, terms, this.clock, (deliveries) => {
       this.fetches.delete(fetchId);

@@ -1,11 +1,12 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { MarkerQuestion, TransactionAnswer, TransactionQuestion } from '../../broker/transaction-questions.ts';
+import type { MarkerQuestion, TransactionQuestion } from '../../broker/transaction-questions.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { Questions } from '../partitions/questions.ts';
+import type { ShardResponse } from '../partitions/shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { TopicMachinesOptions } from '../topic-machines/topic-machines.ts';
 import { HangingTransactions } from './hanging-transactions.ts';
@@ -49,7 +50,7 @@ export class ShardTransactions {
       question: MarkerQuestion,
       answered: (codes: readonly number[] | undefined) => void,
     ): void => {
-      questions().ask(owner, question, (codes) => answered(codes as readonly number[] | undefined));
+      questions().ask(owner, question, answered);
     };
     this.markers = new MarkerWriter({ nodeId, clock, defer, metadata, calls: this.calls, ask });
     this.machines = createTransactionMachines({ ...machines, markers: this.markers, cluster });
@@ -69,7 +70,7 @@ export class ShardTransactions {
         metadata,
         calls: this.calls,
         ask: (owner, question, answered) => {
-          questions().ask(owner, question, (answer) => answered(answer as TransactionAnswer | undefined));
+          questions().ask(owner, question, answered);
         },
       }),
       longestMs: () => machines.config.number('transaction.max.timeout.ms'),
@@ -77,7 +78,10 @@ export class ShardTransactions {
     });
   }
 
-  answer(question: TransactionQuestion | MarkerQuestion, answer: (answer: unknown) => void): (() => void) | undefined {
+  answer(
+    question: TransactionQuestion | MarkerQuestion,
+    answer: (answer: ShardResponse<TransactionQuestion | MarkerQuestion>) => void,
+  ): (() => void) | undefined {
     if (question.kind === 'transactions') return this.machines.ask(question, answer);
     this.appender.write(question.items, answer);
     return undefined;

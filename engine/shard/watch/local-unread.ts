@@ -25,7 +25,11 @@ const readsAtOnce = 8;
 export function askOwnersOf(
   positions: readonly ReadPosition[],
   { topics, placement }: SharedMetadata,
-  ask: (owner: ThreadIndex, positions: ReadPosition[], answered: (answers: unknown) => void) => void,
+  ask: (
+    owner: ThreadIndex,
+    positions: ReadPosition[],
+    answered: (answers: readonly UnreadAnswer[] | undefined) => void,
+  ) => void,
   answered: Answered,
 ): void {
   const answers: UnreadAnswer[] = positions.map(() => errorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -41,7 +45,7 @@ export function askOwnersOf(
     const own = indexes.map((index) => positions[index]!);
     ask(owner, own, (given) => {
       for (const [at, index] of indexes.entries()) {
-        answers[index] = (given as UnreadAnswer[] | undefined)?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
+        answers[index] = given?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
       }
       oneDone();
     });

@@ -1,4 +1,3 @@
-import type { ThreadIndex } from '../../base/brands.ts';
 import type { Timer } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { Slices } from '../../base/slices.ts';
@@ -18,6 +17,7 @@ import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { Questions } from '../partitions/questions.ts';
+import type { ShardResponse, WatchQuestion } from '../partitions/shard-requests.ts';
 import type { ShardTier } from '../remote/shard-tier.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
@@ -41,10 +41,6 @@ export interface WatchedShard {
   readonly questions: Questions;
   readonly tier: ShardTier | undefined;
 }
-
-export type WatchQuestion =
-  | { readonly kind: 'watch'; readonly about: 'load'; readonly withGroups: boolean }
-  | { readonly kind: 'watch'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
 
 /** Traffic is counted by partition and client until this long after the last question about it. */
 const countingMs = 15 * 60_000;
@@ -89,8 +85,8 @@ export class ShardWatch implements WatchServices {
     const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
     const oneDone = countdown(shards.length, () => answered({ shards, handoffs: placement.handoffs }));
     for (const shard of shards.keys()) {
-      this.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
-        shards[shard] = (load as ShardLoad | undefined) ?? null;
+      this.shard.questions.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
+        shards[shard] = load ?? null;
         oneDone();
       });
     }
@@ -102,13 +98,16 @@ export class ShardWatch implements WatchServices {
   }
 
   unreadHere(positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void {
-    const { metadata } = this.shard;
-    const ask = (owner: ThreadIndex, own: ReadPosition[], done: (answers: unknown) => void): void =>
-      this.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done);
-    askOwnersOf(positions, metadata, ask, answered);
+    const { metadata, questions } = this.shard;
+    askOwnersOf(
+      positions,
+      metadata,
+      (owner, own, done) => questions.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done),
+      answered,
+    );
   }
 
-  answer(question: WatchQuestion, answer: (answer: unknown) => void): undefined {
+  answer(question: WatchQuestion, answer: (answer: ShardResponse<WatchQuestion>) => void): undefined {
     const { start } = this;
     const { metadata, slices } = this.shard;
     const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
@@ -121,10 +120,6 @@ export class ShardWatch implements WatchServices {
   close(): void {
     this.countingEnd?.cancel();
     this.calls?.close();
-  }
-
-  private ask(shard: ThreadIndex, question: WatchQuestion, answered: (answer: unknown) => void): void {
-    this.shard.questions.ask(shard, question, answered);
   }
 
   private *ownLoad(groups: readonly GroupTotals[]): Generator<void, ShardLoad> {

@@ -365,7 +365,7 @@ export class FakeBroker {
       askCalls: () => ({ cancel: () => {} }),
       askPartition: (owner, question, answered) => {
         this.questions.push({ owner, question });
-        answered((options.answer ?? succeed)(owner, question));
+        answered((options.answer ?? succeed)(owner, question) as never);
       },
     };
   }

@@ -21,7 +21,7 @@ function setUp(allowed: readonly string[], shareVersion = 2): { member: ShareMem
   const answers: Partial<Record<ShareQuestion['step'], unknown>> = { opened: 0, fetch: [], progress: [null] };
   shares.ask = (_owner, { step }, answered) => {
     if (step !== 'opened') steps.push(step);
-    answered(answers[step] ?? [succeeded]);
+    answered((answers[step] ?? [succeeded]) as never);
   };
   const topicId = topics.idOf(topics.findByNameString('jobs'));
   return { member: new ShareMember(broker.call.bind(broker) as Call, 'workers', 'a', topicId), steps };

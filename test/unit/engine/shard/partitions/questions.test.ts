@@ -26,7 +26,7 @@ function thread(answerer: Answerer, fits = true) {
 test('a question that is given up is told so, and its answer goes nowhere', () => {
   const { questions, sent } = thread(() => undefined);
   const answers: unknown[] = [];
-  const asked = questions.ask(1, { kind: 'x' }, (answer) => answers.push(answer));
+  const asked = questions.ask(1, { kind: 'barrier' }, (answer) => answers.push(answer));
   asked.cancel();
   asked.cancel();
   assert.deepEqual(
@@ -44,7 +44,7 @@ test('whoever answers lets go of what is given up, and of all that a thread had 
   const cancelled: string[] = [];
   const open = new Map<string, (answer: unknown) => void>();
   const { questions, sent } = thread((question, answer) => {
-    const { name } = question as { name: string };
+    const { name } = question as unknown as { name: string };
     open.set(name, answer);
     return () => cancelled.push(name);
   });
@@ -89,10 +89,10 @@ test('a question to this thread is answered here, once, and not after it was giv
     };
   });
   const answers: unknown[] = [];
-  const first = questions.ask(0, {}, (given) => answers.push(given));
+  const first = questions.ask(0, { kind: 'barrier' }, (given) => answers.push(given));
   answer(1);
   first.cancel();
-  const second = questions.ask(0, {}, (given) => answers.push(given));
+  const second = questions.ask(0, { kind: 'barrier' }, (given) => answers.push(given));
   second.cancel();
   answer(2);
   assert.deepEqual([answers, cancels], [[1], 1]);
@@ -101,6 +101,6 @@ test('a question to this thread is answered here, once, and not after it was giv
 test('a question that is too large is answered with nothing', () => {
   const { questions } = thread(() => undefined, false);
   const answers: unknown[] = [];
-  questions.ask(1, {}, (answer) => answers.push(answer)).cancel();
+  questions.ask(1, { kind: 'barrier' }, (answer) => answers.push(answer)).cancel();
   assert.deepEqual(answers, [undefined]);
 });

@@ -2,10 +2,12 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Broker } from './brokers.ts';
-import { type Batch, type BatchShape, batchOf } from './load/batches.ts';
+import { type Batch, batchOf } from './load/batches.ts';
 import { type FrameSet, fetchFrames, produceFrames } from './load/frames.ts';
+import type { Load } from './load/load.ts';
 import { type Round, runClient } from './load/run-client.ts';
-import { createTopic, deleteTopic, fillTopic, type Topic } from './load/topics.ts';
+import type { Topic } from './load/topic.ts';
+import { createTopic, deleteTopic, fillTopic } from './load/topics.ts';
 import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { Progress } from './progress.ts';
@@ -13,18 +15,6 @@ import type { Figures, Rounds } from './report.ts';
 import { type Measurable, measuredRounds } from './rounds.ts';
 import { startSink } from './sink/sink.ts';
 import type { Target } from './target.ts';
-
-export interface Load {
-  readonly isFetch: boolean;
-  readonly batch: BatchShape;
-  readonly connections: number;
-  readonly inFlight: number;
-  readonly partitions: number;
-  readonly acks: number;
-  readonly topicConfigs: Readonly<Record<string, string>>;
-  /** Requests a second of each connection; 0: as much as goes. */
-  readonly rate: number;
-}
 
 const fetchedPartitionBytes = 1024 * 1024;
 /** With more partitions than this, the brokers would keep more than fits into the machine's memory. */

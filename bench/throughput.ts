@@ -1,6 +1,7 @@
 /** The named loads, each on brokers of its own, so that what a broker counted is of that load alone. */
 import { startBrokers, stopBrokers } from './brokers.ts';
-import { type Load, loadRounds } from './load-rounds.ts';
+import type { Load } from './load/load.ts';
+import { loadRounds } from './load-rounds.ts';
 import type { Options, WorkloadName } from './options.ts';
 import { withUsedPages } from './pages.ts';
 import type { Counters } from './peer/ours.ts';

@@ -3,6 +3,8 @@ import { importsOf, layerOf, readSource } from './source-files.ts';
 export interface LayerTable {
   /** Folders that know no Node, no wall clock and no chance. */
   readonly pure: readonly string[];
+  /** Folders whose files import each other without a cycle. */
+  readonly acyclic: readonly string[];
   /** Folder → folders that it may import; `engine/*` stands for all of the engine. */
   readonly mayImport: Readonly<Record<string, readonly string[]>>;
 }

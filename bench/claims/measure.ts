@@ -2,7 +2,8 @@
 import { controllerFailover, leaderFailover } from '../cluster/failover.ts';
 import { produceRound } from '../cluster/load.ts';
 import { latencyRound } from '../latency.ts';
-import { type Load, loadRounds } from '../load-rounds.ts';
+import type { Load } from '../load/load.ts';
+import { loadRounds } from '../load-rounds.ts';
 import { loadOf, parsePoint } from '../matrix/points.ts';
 import type { Options } from '../options.ts';
 import { warmingSeconds } from '../plan.ts';

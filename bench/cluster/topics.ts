@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
 import type { ProduceResponse } from '../../engine/protocol/generated/produce-response.js';
 import { batchOf } from '../load/batches.ts';
-import { deleteTopic, type Topic } from '../load/topics.ts';
+import type { Topic } from '../load/topic.ts';
+import { deleteTopic } from '../load/topics.ts';
 import type { BenchCluster } from './cluster.ts';
 import { type ClusterClient, NoAnswer } from './cluster-client.ts';
 

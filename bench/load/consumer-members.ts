@@ -2,7 +2,7 @@
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { connectAll } from './group-client.ts';
 import { patienceMs, pause } from './patience.ts';
-import type { Topic } from './topics.ts';
+import type { Topic } from './topic.ts';
 import type { WireClient } from './wire-client.ts';
 
 const consumerGroupHeartbeat = { key: 68, version: 1 };

@@ -1,7 +1,7 @@
 /** Requests built before a run, and the answers to them that the sink gives. */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { type Batch, type BatchShape, batchOf } from './batches.ts';
-import type { Topic } from './topics.ts';
+import type { Topic } from './topic.ts';
 import { encodeAnswer, encodeFrame } from './wire-client.ts';
 
 /** The client holds them all. */

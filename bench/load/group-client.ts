@@ -3,7 +3,7 @@ import type { FindCoordinatorResponse } from '../../engine/protocol/generated/fi
 import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
 import { patienceMs, pause } from './patience.ts';
-import type { Topic } from './topics.ts';
+import type { Topic } from './topic.ts';
 import { encodeAnswer, encodeFrame, WireClient } from './wire-client.ts';
 
 const offsetCommit = { key: 8, version: 8 };

@@ -6,15 +6,8 @@ import type { ListOffsetsResponse } from '../../engine/protocol/generated/list-o
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { Batch } from './batches.ts';
 import { produceFrame } from './frames.ts';
+import type { Topic } from './topic.ts';
 import { WireClient } from './wire-client.ts';
-
-export interface Topic {
-  readonly name: string;
-  readonly id: string;
-  readonly partitions: number;
-  /** Where the next record of each partition lies; 0 unless told. */
-  readonly endOffsets?: readonly number[];
-}
 
 const apiVersions = { key: 18, version: 0 };
 const createTopics = { key: 19, version: 7 };

@@ -13,7 +13,7 @@ import { cpuSeconds } from '../process-stats.ts';
 import { type BatchShape, transactionalBatch } from './batches.ts';
 import { whereTheyDiffer } from './frames.ts';
 import { runProgram } from './run-program.ts';
-import type { Topic } from './topics.ts';
+import type { Topic } from './topic.ts';
 import { encodeAnswer, encodeFrame, WireClient } from './wire-client.ts';
 
 /** From these versions on, a client need not add partitions, and EndTxn returns its next epoch (KIP-890). */

@@ -1,7 +1,7 @@
 /** The load matrix: its axes, and the points that are measured. */
 import { compressionCodec } from '../../engine/base/codec.ts';
 import type { BatchShape } from '../load/batches.ts';
-import type { Load } from '../load-rounds.ts';
+import type { Load } from '../load/load.ts';
 
 /** Each axis with its values, from less to more. `flush` is the topic's flush.messages. */
 export const axes = {

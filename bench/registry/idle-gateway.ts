@@ -1,7 +1,8 @@
 /** What producers get from a node whose gateway has nothing to do, and from one without a gateway. */
 import { freePort } from '../../test/support/nodes/free-port.ts';
 import { type Broker, startBroker, stopBrokers } from '../brokers.ts';
-import { type Load, loadRounds } from '../load-rounds.ts';
+import type { Load } from '../load/load.ts';
+import { loadRounds } from '../load-rounds.ts';
 import type { Options } from '../options.ts';
 import { withUsedPages } from '../pages.ts';
 import type { Progress } from '../progress.ts';

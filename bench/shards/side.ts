@@ -1,7 +1,8 @@
 /** The running broker of a column. */
 import { startBroker } from '../brokers.ts';
 import { pause } from '../load/patience.ts';
-import { createTopic, deleteTopic, type Topic } from '../load/topics.ts';
+import type { Topic } from '../load/topic.ts';
+import { createTopic, deleteTopic } from '../load/topics.ts';
 import { untilGone } from '../load-rounds.ts';
 import type { Options } from '../options.ts';
 import type { Column } from './columns.ts';

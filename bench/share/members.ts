@@ -7,7 +7,7 @@ import { acknowledgeTypes } from '../../client/share/acknowledgements.ts';
 import { ShareMember } from '../../client/share/member.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { AcquiredRecords } from '../../engine/protocol/generated/share-fetch-response.js';
-import type { Topic } from '../load/topics.ts';
+import type { Topic } from '../load/topic.ts';
 
 export interface LockLimit {
   readonly maxRecords: number;

@@ -6,8 +6,15 @@ import { StoredScramUsers } from '../security/sasl/credentials.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { type SaslConfig, SaslListeners } from '../security/sasl/sasl-listeners.ts';
-import type { TokenServices } from './handlers/delegation-tokens.ts';
 import type { LogInServices } from './log-in.ts';
+
+/** The services for DescribeDelegationToken. */
+export interface TokenServices {
+  readonly credentials: CredentialRecords;
+  readonly digests: Digests;
+  /** `delegation.token.secret.key` */
+  readonly tokenSecret: string | null;
+}
 
 export interface AuthenticationOptions {
   readonly clock: Clock;

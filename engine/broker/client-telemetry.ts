@@ -15,6 +15,7 @@ import type { Init } from '../protocol/types.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { randomUuid, reservedUuid, uuidToBytes } from '../protocol/uuid.ts';
 import { type SubscriptionConfigs, type WantedMetrics, wantedOf } from './client-subscriptions.ts';
+import type { TelemetryInstance } from './peer-state.ts';
 import type { Request } from './request.ts';
 
 export interface ClientTelemetryOptions {
@@ -28,18 +29,6 @@ export interface ClientTelemetryOptions {
   readonly bytesPerSecond: number;
   subscriptions(): Iterable<SubscriptionConfigs>;
   pushed(push: ClientPush): void;
-}
-
-export interface TelemetryInstance extends WantedMetrics {
-  readonly id: string;
-  readonly subscriptionId: number;
-  askedAtMs: number;
-  pushedAtMs: number;
-  /** A client may push at once after it has asked what is wanted. */
-  mayPush: boolean;
-  /** A client may ask at once after a push that shows that it is out of date. */
-  mayAsk: boolean;
-  isTerminating: boolean;
 }
 
 const never = Number.NEGATIVE_INFINITY;

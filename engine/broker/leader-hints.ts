@@ -1,8 +1,8 @@
 import type { NodeId, PartitionRow, TopicId } from '../base/brands.ts';
 import { partitionColumn, rowWords } from '../metadata/columns/layout.ts';
 import type { NodeEndpoint } from '../protocol/views/produce-response-writer.ts';
+import { endpointOf } from './endpoint-of.ts';
 import type { BrokerServices } from './services.ts';
-import { endpointOf } from './topic-descriptions.ts';
 
 /** The leader of a partition; -1 if there is none, or nothing is known. */
 export interface KnownLeader {

@@ -5,7 +5,8 @@ import type { Identity } from '../security/identity.ts';
 import { principalText } from '../security/principal.ts';
 import type { SaslServer, SaslStep } from '../security/sasl/exchange.ts';
 import type { SaslListener, SaslListeners } from '../security/sasl/sasl-listeners.ts';
-import type { ExchangePort, Peer } from './request.ts';
+import type { LogInAnswer } from './peer-state.ts';
+import type { ExchangePort, Peer, SaslAuthentication } from './request.ts';
 
 /** The services of a listener's thread that log-ins use. */
 export interface LogInServices {
@@ -15,29 +16,11 @@ export interface LogInServices {
   count(result: 'logIns' | 'refusedLogIns'): void;
 }
 
-/** The answer to the client's last message. */
-export type LogInAnswer =
-  | { readonly kind: 'answer'; readonly bytes: Uint8Array; readonly sessionMs: number }
-  | { readonly kind: 'refused'; readonly message: string };
-
-/** An authenticated session. Its times are on the thread's clock. */
-export interface AuthenticatedSession {
-  readonly mechanism: string;
-  /** Infinity: it lasts as long as the connection. */
-  readonly endsAtMs: number;
-  /**
-   * From when the client may authenticate again on this connection (KIP-368); Infinity: never. A second must lie between
-   * two renewals, but not between the authentication and the first one: the token may be about to expire.
-   */
-  readonly renewableAtMs: number;
-}
-
 /**
  * A SASL log-in on one connection. It begins with SaslHandshake. After that the mechanism gets the client's messages,
  * in SaslAuthenticate requests, or, after version 0 of the handshake, as bare frames.
  */
-export class LogIn {
-  /** Whether every frame of the connection is a message of the mechanism. */
+export class LogIn implements SaslAuthentication {
   readonly takesFrames: boolean;
   private readonly begunAtMs: number;
   private state: 'running' | 'failed' = 'running';

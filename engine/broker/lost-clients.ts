@@ -1,11 +1,15 @@
-import type { TopicRow } from '../base/brands.ts';
+import type { NodeId, TopicRow } from '../base/brands.ts';
+import type { Clock } from '../base/clock.ts';
 import { lostClientLimits as limits } from '../base/limits.ts';
+import type { Logger } from '../base/logger.ts';
 import { textHash } from '../base/text-hash.ts';
 import { partitionColumn } from '../metadata/columns/layout.ts';
+import type { PartitionTable } from '../metadata/columns/partition-table.ts';
+import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
+import type { ClusterView } from '../metadata/delta.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
+import { endpointOf } from './endpoint-of.ts';
 import type { Request } from './request.ts';
-import type { BrokerServices } from './services.ts';
-import { endpointOf } from './topic-descriptions.ts';
 
 /** With these requests a client finds out where to go. Any other one shows that it has come to the right broker. */
 const questions: readonly number[] = [
@@ -15,10 +19,14 @@ const questions: readonly number[] = [
   apiKey.InitProducerId,
 ];
 
-/** How often a connection was told to come here. */
-export interface Asking {
-  count: number;
-  sinceMs: number;
+/** The part of the broker's services that is needed here. */
+interface LostClientServices {
+  readonly nodeId: NodeId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly topics: TopicDirectory;
+  readonly partitions: PartitionTable;
+  cluster(): ClusterView;
 }
 
 /**
@@ -46,12 +54,12 @@ export class LostClients {
   }
 
   /** A client asks for these topics; a row is negative if there is no such topic. */
-  askedForTopics(rows: Iterable<TopicRow>, context: Request, services: BrokerServices): void {
+  askedForTopics(rows: Iterable<TopicRow>, context: Request, services: LostClientServices): void {
     if (context.peer.hasArrived === false && leadsAll(rows, services)) this.toldToCome(context, services);
   }
 
   /** The answer to a question names this broker, and no other. */
-  toldToCome(context: Request, services: BrokerServices): void {
+  toldToCome(context: Request, services: LostClientServices): void {
     const { peer, clientId, identity } = context;
     const { host, listenerName } = identity;
     if (peer.hasArrived !== false) return;
@@ -79,7 +87,7 @@ function placeOf(host: string, clientId: string | null): number {
 }
 
 /** Whether a client of these topics has to come to this broker. */
-function leadsAll(rows: Iterable<TopicRow>, { nodeId, topics, partitions }: BrokerServices): boolean {
+function leadsAll(rows: Iterable<TopicRow>, { nodeId, topics, partitions }: LostClientServices): boolean {
   let seen = 0;
   for (const row of rows) {
     const count = row < 0 ? 0 : topics.partitionCountOf(row);

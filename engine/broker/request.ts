@@ -7,10 +7,8 @@ import { type Access, freeAccess } from '../security/access.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
-import type { TelemetryInstance } from './client-telemetry.ts';
 import type { FetchHome } from './fetch-home.ts';
-import type { AuthenticatedSession, LogIn } from './log-in.ts';
-import type { Asking } from './lost-clients.ts';
+import type { Asking, AuthenticatedSession, LogInAnswer, TelemetryInstance } from './peer-state.ts';
 
 /** A request frame and the way to answer it: the part of engine/net's Exchange that the broker uses. */
 export interface ExchangePort {
@@ -39,6 +37,16 @@ export interface ExchangePort {
   releaseRequest(): void;
 }
 
+/** A SASL exchange on one connection, as the dispatcher and the handlers see it. */
+export interface SaslAuthentication {
+  /** Whether every frame of the connection is a message of the mechanism. */
+  readonly takesFrames: boolean;
+  readonly isRunning: boolean;
+  interrupt(requestName: string, exchange: ExchangePort, answer: () => void): void;
+  take(message: Uint8Array, exchange: ExchangePort, answered: (answer: LogInAnswer) => void): void;
+  takeFrame(exchange: ExchangePort): void;
+}
+
 /**
  * The client or broker at the other end of a connection, as far as it is known. State that outlasts a request must also
  * be in `MovedPeer`, because connections move between shards.
@@ -54,7 +62,7 @@ export interface Peer {
    */
   isAuthenticated: boolean;
   /** A SASL exchange that is under way or has failed. */
-  logIn?: LogIn | undefined;
+  logIn?: SaslAuthentication | undefined;
   /** The result of the last SASL exchange that succeeded. */
   saslSession?: AuthenticatedSession | undefined;
   /** Decides what the client may do; absent if it may do everything. */

@@ -2,15 +2,11 @@ import type { DirectoryId, NodeId, TopicRow } from '../base/brands.ts';
 import type { Random } from '../base/random.ts';
 import { partitionColumn } from '../metadata/columns/layout.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
-import type { BrokerView, ClusterView, EndpointView } from '../metadata/delta.ts';
+import type { ClusterView } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { directoryId } from '../protocol/uuid.ts';
+import { endpointOf } from './endpoint-of.ts';
 import type { BrokerServices } from './services.ts';
-
-/** The address of a broker for clients of `listener`: that of the broker's listener of the same name. */
-export function endpointOf(broker: BrokerView, listener: string): EndpointView | undefined {
-  return broker.endpoints.find((endpoint) => endpoint.listener === listener);
-}
 
 /** Any broker that is up and that clients of the listener can reach: each forwards requests to the controller. */
 export function anyBroker(reachable: readonly NodeId[], random: Random): NodeId {

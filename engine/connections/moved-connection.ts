@@ -1,7 +1,5 @@
-import type { TelemetryInstance } from '../broker/client-telemetry.ts';
 import type { MovedSession } from '../broker/fetch-sessions.ts';
-import type { AuthenticatedSession } from '../broker/log-in.ts';
-import type { Asking } from '../broker/lost-clients.ts';
+import type { Asking, AuthenticatedSession, TelemetryInstance } from '../broker/peer-state.ts';
 import type { Peer } from '../broker/request.ts';
 import type { MovedShareSession } from '../broker/share/open-session.ts';
 import type { Identity } from '../security/identity.ts';

@@ -11,16 +11,11 @@ import type { Access } from '../../security/access.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import { divide } from '../../security/checks/check.ts';
 import { clusterBits, operationBits } from '../authorized-operations.ts';
+import { endpointOf } from '../endpoint-of.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import {
-  anyBroker,
-  describePartitions,
-  endpointOf,
-  type PartitionDescription,
-  Reachability,
-} from '../topic-descriptions.ts';
+import { anyBroker, describePartitions, type PartitionDescription, Reachability } from '../topic-descriptions.ts';
 
 type Topic = Init<MetadataResponseTopic>;
 

@@ -6,11 +6,11 @@ import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import { parseShareKey, shareKeyText, shareStateTopic } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
 import { coordinatorTopics, warnOfNoTopic } from '../coordinator-topics.ts';
+import { endpointOf } from '../endpoint-of.ts';
 import { offsetsTopic } from '../group-questions.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { endpointOf } from '../topic-descriptions.ts';
 import { transactionTopic } from '../transaction-questions.ts';
 
 /**

@@ -7,10 +7,11 @@ import type {
 } from '../../protocol/generated/describe-cluster-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterBits } from '../authorized-operations.ts';
+import { endpointOf } from '../endpoint-of.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { anyBroker, endpointOf } from '../topic-descriptions.ts';
+import { anyBroker } from '../topic-descriptions.ts';
 
 /**
  * DescribeCluster, versions 0 to 2: the brokers, with their addresses for the listener that the client used. From

@@ -5,10 +5,10 @@ import type { ListConfigResourcesRequest } from '../../protocol/generated/list-c
 import type { ConfigResource } from '../../protocol/generated/list-config-resources-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
+import { endpointOf } from '../endpoint-of.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { endpointOf } from '../topic-descriptions.ts';
 
 /**
  * ListConfigResources, versions 0 and 1 (KIP-714, KIP-1142): the names of resources that have, or may have, configs.

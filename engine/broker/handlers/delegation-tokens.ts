@@ -1,26 +1,17 @@
 /** Requests for delegation tokens (KIP-48) as brokers answer them; the controller makes and changes the tokens. */
 
-import type { Digests } from '../../base/digests.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DelegationTokenRecord } from '../../protocol/generated/delegation-token-record.js';
 import type { DescribeDelegationTokenRequest } from '../../protocol/generated/describe-delegation-token-request.js';
 import type { DescribeDelegationTokenResponse } from '../../protocol/generated/describe-delegation-token-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { anonymous } from '../../security/principal.ts';
-import type { CredentialRecords } from '../../security/sasl/credential-table.ts';
 import { tokenHmac } from '../../security/sasl/tokens.ts';
 import type { Respond } from '../answer.ts';
 import { forwarded, type HandlerFactory } from '../api.ts';
+import type { TokenServices } from '../authentication.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-
-/** The services for DescribeDelegationToken. */
-export interface TokenServices {
-  readonly credentials: CredentialRecords;
-  readonly digests: Digests;
-  /** `delegation.token.secret.key` */
-  readonly tokenSecret: string | null;
-}
 
 /** Only a client that has authenticated, and not with a token, can ask for tokens. */
 function mayAsk({ identity: { principal, protocol } }: Request): boolean {

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { TokenServices } from '../../broker/authentication.ts';
 import type { ConfigSources } from '../../broker/handlers/32-describe-configs.ts';
-import type { TokenServices } from '../../broker/handlers/delegation-tokens.ts';
 import type { LogInServices } from '../../broker/log-in.ts';
 import type { Controller } from '../../controller/controller.ts';
 import type { BrokerConfig } from '../../metadata/config/broker-config.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { importCycles } from '../../../tools/import-cycles.ts';
 import { layerViolations, readLayerTable } from '../../../tools/layers.ts';
 import { listFiles } from '../../../tools/source-files.ts';
 import { tidyTree } from '../../../tools/tidy/main.ts';
@@ -22,6 +23,23 @@ test('the layer check sees an import that points the wrong way', () => {
     'engine/log/x.ts: the pure folder engine/log imports node:fs',
     'engine/io/x.ts: engine/io may not import workers (../../workers/shard.ts)',
   ]);
+});
+
+test('the acyclic folders have no import cycle', () => {
+  assert.deepEqual(importCycles(readLayerTable().acyclic, listFiles()), []);
+});
+
+test('an import cycle is found, even if it consists of types', () => {
+  const sources: Record<string, string> = {
+    'bench/a.ts': "import { b } from './b.ts';\nimport { c } from './c.ts';\n",
+    'bench/b.ts': "import { c } from './c.ts';\n",
+    'bench/c.ts': "import type { B } from './b.ts';\n",
+    'client/d.ts': "import { d } from './d.ts';\n",
+  };
+  assert.deepEqual(
+    importCycles(['bench'], Object.keys(sources), (path) => sources[path]!),
+    ['bench/b.ts imports bench/c.ts imports bench/b.ts'],
+  );
 });
 
 test('the tree is tidy', () => {

@@ -1,5 +1,6 @@
 /** A bench of a few parts, each a result of its own: `--only TEXT` runs those that have TEXT in their names. */
 import { hostname } from 'node:os';
+import { currentWorkloadName } from '../tools/figures/runs.ts';
 import { exitOnSignals } from './children.ts';
 import { Logbook } from './logbook.ts';
 import { type Options, readOptions } from './options.ts';
@@ -18,7 +19,7 @@ export async function runParts(
   if (options === null) return;
   const logbook = new Logbook();
   for (const [workload, measure] of Object.entries(parts)) {
-    if (workload.includes(options.only))
+    if (workload.includes(currentWorkloadName(options.only)))
       await logbook.take(workload, options, () => measure(options, logbook.progress));
   }
   logbook.close();

@@ -4,4 +4,4 @@ import { runParts } from '../run-parts.ts';
 import { measureLogIns } from './log-ins.ts';
 import { measureTls } from './tls.ts';
 
-await runParts({ 'log-ins': measureLogIns, tls: measureTls }, ['--warm', String(usualWarmSeconds)]);
+await runParts({ authentication: measureLogIns, tls: measureTls }, ['--warm', String(usualWarmSeconds)]);

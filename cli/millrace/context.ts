@@ -88,13 +88,26 @@ function adviceFor(server: string): string {
   return `\`millrace doctor ${server}\` finds out why; \`millrace\` starts a broker, and --server names another one.`;
 }
 
+/** Column headers in Kafka's terms, for keys whose released names must stay in JSON output. */
+const headersByKey: Readonly<Record<string, string>> = {
+  firstOffset: 'START OFFSET',
+  inSync: 'ISR',
+  mostDeliveries: 'MAX DELIVERIES',
+  reader: 'CONSUMER',
+  reads: 'ASSIGNMENT',
+  toCopy: 'TO UPLOAD',
+  way: 'METHOD',
+};
+
 /** Headers are the keys of the first row; numbers stand to the right. */
 function tableLines(rows: readonly Row[]): string[] {
   const [first] = rows;
   if (first === undefined) return [];
   const columns = Object.keys(first);
   const texts = rows.map((row) => columns.map((column) => cellText(row[column])));
-  const headers = columns.map((column) => column.replace(/[A-Z]/g, (letter) => ` ${letter}`).toUpperCase());
+  const headers = columns.map(
+    (column) => headersByKey[column] ?? column.replace(/[A-Z]/g, (letter) => ` ${letter}`).toUpperCase(),
+  );
   const widths = headers.map((header, index) => {
     return texts.reduce((width, row) => Math.max(width, row[index]!.length), header.length);
   });

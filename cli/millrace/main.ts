@@ -40,22 +40,20 @@ export const run: Command = async (parameters, streams) => {
 
 export function makeProgram(context: Context): Commander {
   const program = new Commander('millrace')
-    .description('Apache Kafka in one process: starts nodes and works with their topics, records and groups.')
+    .description('A broker and KRaft controller compatible with Apache Kafka, and the tools to operate a cluster.')
     .version(manifest.version)
     .addOption(
-      new Option('-s, --server <host:port>', 'a broker of the cluster')
-        .default('127.0.0.1:9092')
-        .env('MILLRACE_SERVER'),
+      new Option('-s, --server <host:port>', 'the bootstrap server').default('127.0.0.1:9092').env('MILLRACE_SERVER'),
     )
     .addOption(
       new Option(
         '--wait <seconds>',
-        'how long to wait for a broker that does not listen yet (default: 10 at a terminal, 60 in scripts)',
+        'how long to wait for a broker to start listening (default: 10 on a terminal, 60 in scripts)',
       ).argParser(wholeNumber(0, 86_400)),
     )
-    .option('--command-config <file>', 'properties of the client')
-    .addOption(new Option('--format <format>', 'how results are printed').choices(['table', 'json']).default('table'))
-    .showHelpAfterError('(--help shows what there is)')
+    .option('--command-config <file>', 'a file of client properties')
+    .addOption(new Option('--format <format>', 'the output format').choices(['table', 'json']).default('table'))
+    .showHelpAfterError('(run with --help for usage)')
     .configureHelp({ showGlobalOptions: true });
   for (const add of [
     addNodes,

@@ -12,7 +12,7 @@ interface Move {
 }
 
 export function MovesPage() {
-  const { value, problem } = useData(() => ask<readonly Move[]>('/console/api/moves'), [], 2000);
+  const { value, problem } = useData(() => ask<readonly Move[]>('/console/api/reassignments'), [], 2000);
   return (
     <>
       <h2>Reassignments</h2>

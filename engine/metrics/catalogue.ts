@@ -124,9 +124,9 @@ kafka_sharegroup_max_lag_seconds | gauge | sharegroup | The maximum lag in secon
 burrow_kafka_consumer_lag_total | gauge | cluster, consumer_group | The lag of all partitions of the group, if millrace.metrics.lag.names has burrow.
 burrow_kafka_consumer_partition_lag | gauge | cluster, consumer_group, topic, partition | The same as kafka_consumergroup_lag, under Burrow's name.
 burrow_kafka_consumer_current_offset | gauge | cluster, consumer_group, topic, partition | The same as kafka_consumergroup_current_offset, under Burrow's name.
-millrace_lag_offsets_left_out | gauge | | Committed offsets whose lag is not measured, because millrace.metrics.lag.offsets.max is exceeded.
-millrace_lag_offsets_unanswered | gauge | | Committed offsets whose lag is unknown, because the partition's leader is missing or did not respond.
-millrace_lag_samples_left_out | gauge | | Partitions whose lag appears only in sums, because millrace.metrics.partitions.max is exceeded.
+millrace_lag_offsets_omitted | gauge | | Committed offsets whose lag is not measured, because millrace.metrics.lag.offsets.max is exceeded.
+millrace_lag_offsets_unknown | gauge | | Committed offsets whose lag is unknown, because the partition's leader is missing or did not respond.
+millrace_lag_samples_omitted | gauge | | Partitions whose lag appears only in sums, because millrace.metrics.partitions.max is exceeded.
 kafka_controller_kafkacontroller_activecontrollercount | gauge | | 1 on the node that is the active controller.
 kafka_controller_kafkacontroller_activebrokercount | gauge | | Brokers that are registered and not fenced.
 kafka_controller_kafkacontroller_fencedbrokercount | gauge | | Brokers that are registered and fenced.
@@ -171,26 +171,26 @@ millrace_shard_handoffs_total | counter | | Partition handoffs between shards. P
 millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms.
 millrace_shard_busy_seconds_total | counter | shard | Time that the shard's event loop was busy.
 millrace_shard_idle_seconds_total | counter | shard | Time that the shard's event loop was idle.
-millrace_shard_late_seconds | gauge | shard | Time since the shard's last pulse, which it sends four times a second.
-millrace_shard_deaths_total | counter | shard | Shard restarts after a crash.
+millrace_shard_pulse_age_seconds | gauge | shard | Time since the shard's last pulse, which it sends four times a second.
+millrace_shard_restarts_total | counter | shard | Shard restarts after a crash.
 millrace_copied_bytes_total | counter | shard, direction | Bytes copied in memory. in: between socket and log; out: responses too small for zero-copy.
 millrace_arena_used_bytes | gauge | shard, class | Bytes of the shard's arena that are in use, by purpose.
 millrace_arena_chunks | gauge | shard | Chunks of the shard's arena that are in use.
 millrace_arena_slabs | gauge | shard, state | Slabs of the shard's arena, in use and free.
 millrace_ring_credits_outstanding | gauge | shard | The shard's outstanding requests to other threads.
 millrace_ring_fill | gauge | shard | How full the fullest of the shard's outbound rings is, from 0 to 1.
-millrace_requests_under_way | gauge | shard | In-flight requests beyond the first of each connection, limited by queued.max.requests.
+millrace_requests_in_flight | gauge | shard | In-flight requests beyond the first of each connection, limited by queued.max.requests.
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses outside the arena.
 millrace_delayed_records | gauge | shard | Pending delayed records and retries, in the open partitions that this node leads.
 millrace_retry_dead_letters_waiting | gauge | shard | Records in retry topics that are waiting to be written to their dead-letter topic.
 millrace_open_partitions | gauge | shard | Partitions whose log is open.
-millrace_log_ins_total | counter | result | SASL authentications and re-authentications, by result: accepted or refused.
+millrace_authentications_total | counter | result | SASL authentications and re-authentications, by result: accepted or refused.
 millrace_connections_refused_total | counter | | Connections closed immediately because of a connection limit.
 millrace_controller_without_vote | gauge | | 1 on a controller that is not a voter, for example after losing its disk. The log and millrace status show the fix.
 millrace_broker_without_controller | gauge | | 1 on a broker that has had no heartbeat response from an active controller for broker.session.timeout.ms.
-millrace_silent_voters | gauge | | Voters that have not fetched from the active controller in the last ten seconds.
-millrace_partitions_left_out | gauge | | Partitions without their own log metrics, because millrace.metrics.partitions.max is exceeded.
+millrace_unresponsive_voters | gauge | | Voters that have not fetched from the active controller in the last ten seconds.
+millrace_partitions_omitted | gauge | | Partitions without their own log metrics, because millrace.metrics.partitions.max is exceeded.
 millrace_schema_topic_refused | gauge | | 1 while this node's schema registry rejects _schemas, because it can expire or has lost records. Checked twice a minute.
 millrace_client_pushes_total | counter | result | Client metrics pushes, by result: accepted, partial (a series limit was reached) or unreadable.
 millrace_otlp_exports_total | counter | result | Exports over OTLP: sent or failed.
@@ -199,7 +199,23 @@ millrace_log_directory_usable_bytes | gauge | logDirectory | Free bytes availabl
 millrace_log_directory_logs | gauge | logDirectory | Logs in the directory.
 `;
 
-export const metricDefinitions: readonly MetricDefinition[] = table.trim().split('\n').map(readLine);
+/** Released names by current name. Both are served, because existing dashboards and alerts use the released one. */
+export const deprecatedMetricNames: ReadonlyMap<string, string> = new Map([
+  ['millrace_authentications_total', 'millrace_log_ins_total'],
+  ['millrace_lag_offsets_omitted', 'millrace_lag_offsets_left_out'],
+  ['millrace_lag_offsets_unknown', 'millrace_lag_offsets_unanswered'],
+  ['millrace_lag_samples_omitted', 'millrace_lag_samples_left_out'],
+  ['millrace_partitions_omitted', 'millrace_partitions_left_out'],
+  ['millrace_requests_in_flight', 'millrace_requests_under_way'],
+  ['millrace_shard_pulse_age_seconds', 'millrace_shard_late_seconds'],
+  ['millrace_shard_restarts_total', 'millrace_shard_deaths_total'],
+  ['millrace_unresponsive_voters', 'millrace_silent_voters'],
+]);
+
+export const currentMetricDefinitions: readonly MetricDefinition[] = table.trim().split('\n').map(readLine);
+
+/** The current definitions and their deprecated aliases. */
+export const metricDefinitions: readonly MetricDefinition[] = withDeprecatedNames(currentMetricDefinitions);
 
 const byName: ReadonlyMap<string, MetricDefinition> = new Map(metricDefinitions.map((one) => [one.name, one]));
 
@@ -207,6 +223,16 @@ export function metricDefinition(name: string): MetricDefinition {
   const found = byName.get(name);
   assert(found !== undefined, `no metric ${name} is defined`);
   return found;
+}
+
+/** Follows each renamed metric with a copy under its deprecated name. */
+export function withDeprecatedNames<T extends { readonly name: string; readonly help: string }>(
+  metrics: readonly T[],
+): T[] {
+  return metrics.flatMap((metric) => {
+    const name = deprecatedMetricNames.get(metric.name);
+    return name === undefined ? [metric] : [metric, { ...metric, name, help: `Deprecated alias of ${metric.name}.` }];
+  });
 }
 
 function readLine(line: string): MetricDefinition {

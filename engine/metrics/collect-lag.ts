@@ -38,9 +38,9 @@ export function collectLag(out: Exposition, source: MetricsSource, { groups, lef
   write(out, 'kafka_sharegroup_lag_sum', shares.topics, 'records');
   write(out, 'kafka_sharegroup_lag_seconds', shares.partitions, 'seconds');
   write(out, 'kafka_sharegroup_max_lag_seconds', shares.groups, 'seconds');
-  out.single('millrace_lag_offsets_left_out', leftOut);
-  out.single('millrace_lag_offsets_unanswered', partitions.filter(({ records }) => records === null).length);
-  out.single('millrace_lag_samples_left_out', partitions.length - all.partitions.length);
+  out.single('millrace_lag_offsets_omitted', leftOut);
+  out.single('millrace_lag_offsets_unknown', partitions.filter(({ records }) => records === null).length);
+  out.single('millrace_lag_samples_omitted', partitions.length - all.partitions.length);
 }
 
 function collectAsExporter(out: Exposition, { topics, partitions }: Lines, groups: readonly GroupLag[]): void {

@@ -43,7 +43,7 @@ function collectRaft(out: Exposition, { node, recent }: MetricsSource, sums: Sum
   if (node.raftRole === 'leader') {
     out.single(`${raft}number_of_voters`, node.get('raftVoters'));
     out.single(`${raft}number_of_observers`, node.get('raftObservers'));
-    out.single('millrace_silent_voters', node.get('silentVoters'));
+    out.single('millrace_unresponsive_voters', node.get('silentVoters'));
   }
   const times = sums.get(sumKey.commitTimes);
   if (times === undefined) return;

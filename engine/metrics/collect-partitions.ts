@@ -76,7 +76,7 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
   out.single('kafka_controller_kafkacontroller_globaltopiccount', topics);
   writeTotals(out, totals);
   writeLogs(out, logs);
-  out.single('millrace_partitions_left_out', leftOut);
+  out.single('millrace_partitions_omitted', leftOut);
 }
 
 function add(totals: PartitionTotals, facts: PartitionFacts, { nodeId, node, reader }: MetricsSource): void {

@@ -22,9 +22,9 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'load'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
   counter(out, source, 'millrace_shard_idle_seconds_total', 'idleMs', 1 / 1000);
-  out.begin('millrace_shard_late_seconds');
+  out.begin('millrace_shard_pulse_age_seconds');
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'lateMs') / 1000, shard));
-  out.begin('millrace_shard_deaths_total');
+  out.begin('millrace_shard_restarts_total');
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'deaths'), shard));
   out.begin('millrace_copied_bytes_total');
   eachShard(source, (shard, cells) => {
@@ -34,7 +34,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   collectMemory(out, source);
   gauge(out, source, 'millrace_ring_credits_outstanding', 'creditsOutstanding');
   gauge(out, source, 'millrace_ring_fill', 'fullestRing');
-  gauge(out, source, 'millrace_requests_under_way', 'requestsUnderWay');
+  gauge(out, source, 'millrace_requests_in_flight', 'requestsUnderWay');
   gauge(out, source, 'millrace_requests_waiting', 'waiting');
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
   gauge(out, source, 'millrace_delayed_records', 'delayedRecords');
@@ -99,7 +99,7 @@ function collectConnections(out: Exposition, source: MetricsSource): void {
   out.begin(`${metric}_close_total`);
   eachListener(source, (cells, at, labels) => out.sample(cells[at + closed]!, ...labels));
   out.single('millrace_connections_refused_total', sumScalar(source, 'refusedConnections'));
-  out.begin('millrace_log_ins_total');
+  out.begin('millrace_authentications_total');
   out.sample(sumScalar(source, 'logIns'), 'accepted');
   out.sample(sumScalar(source, 'refusedLogIns'), 'refused');
 }

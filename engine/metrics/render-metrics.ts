@@ -1,4 +1,5 @@
 import type { ProcessFacts } from '../base/process-facts.ts';
+import { withDeprecatedNames } from './catalogue.ts';
 import { collectGroups } from './collect-groups.ts';
 import { collectLag } from './collect-lag.ts';
 import { collectLogs, collectNode, collectProcess, collectTelemetry } from './collect-node.ts';
@@ -31,5 +32,5 @@ export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment
   collectShards(out, source, sums);
   collectProcess(out, facts);
   collectTelemetry(out, source);
-  return [...out.families, ...(source.clients?.families(moment.sharedMs) ?? [])];
+  return [...withDeprecatedNames(out.families), ...(source.clients?.families(moment.sharedMs) ?? [])];
 }

@@ -30,8 +30,14 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
     },
     {
       method: 'GET',
+      path: '/console/api/reassignments',
+      summary: 'Ongoing partition reassignments, with the progress of each new replica',
+      handle: async () => moves(await client()),
+    },
+    {
+      method: 'GET',
       path: '/console/api/moves',
-      summary: 'Partitions that are being moved, with the progress of each new replica',
+      summary: 'Deprecated alias of /console/api/reassignments',
       handle: async () => moves(await client()),
     },
   ];

@@ -110,3 +110,7 @@ test('records in tiered storage are shown, and the topics of the tier and the re
     assert.match(refusal.message, /is an internal topic/);
   }
 });
+
+test('reassignments are listed at their route and at its deprecated alias', async () => {
+  for (const path of ['/console/api/reassignments', '/console/api/moves']) assert.deepEqual(await ask(path), []);
+});

@@ -41,7 +41,7 @@ test('a topic is created, described, grown and deleted', async () => {
   assert.match(await output(['topic', 'grow', 'rivers', '--partitions', '4']), /rivers has 4 partitions/);
   const lines = (await output(['topic', 'describe', 'rivers'])).trimEnd().split('\n');
   assert.equal(lines.length, 5);
-  assert.match(lines[0]!, /^PARTITION +LEADER +REPLICAS +IN SYNC +FIRST OFFSET +END OFFSET$/);
+  assert.match(lines[0]!, /^PARTITION +LEADER +REPLICAS +ISR +START OFFSET +END OFFSET$/);
   assert.match(await output(['config', 'topic', 'rivers']), /^retention\.ms +-1 /m);
   assert.doesNotMatch(await output(['config', 'topic', 'rivers', '--unset', 'retention.ms']), /^retention\.ms/m);
   assert.equal(await output(['topic', 'delete', 'rivers']), 'deleted rivers\n');

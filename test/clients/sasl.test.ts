@@ -358,8 +358,8 @@ suite('SASL', () => {
     const other = connect({ bootstrap: node.bootstrap, logIn: ownLogIn('SCRAM-SHA-256', { ...admin, username: 'x' }) });
     await assert.rejects(other, /invalid credentials with SASL mechanism SCRAM-SHA-256/);
     const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
-    assert.match(metrics, /^millrace_log_ins_total\{result="accepted"\} [1-9]/m);
-    assert.match(metrics, /^millrace_log_ins_total\{result="refused"\} [1-9]/m);
+    assert.match(metrics, /^millrace_authentications_total\{result="accepted"\} [1-9]/m);
+    assert.match(metrics, /^millrace_authentications_total\{result="refused"\} [1-9]/m);
   });
 
   test('after version 0 of the handshake a client sends bare messages, as clients before 1.0 do', async () => {

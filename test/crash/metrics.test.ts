@@ -234,7 +234,7 @@ test('counters never go back over the deaths of shards, and a death is told of',
   await load.stop();
   await look();
   assert.deepEqual(counts, []);
-  assert.equal((await scrape(port)).sum('millrace_shard_deaths_total'), 4);
+  assert.equal((await scrape(port)).sum('millrace_shard_restarts_total'), 4);
   // Batches that were sent again are counted once, those that got lost in a ring never came.
   const records = (await scrape(port)).value(`${traffic}messagesin_total`, { topic: 'deaths' })!;
   assert.ok(records >= load.count, `${records} were counted, ${load.count} acknowledged`);
@@ -260,7 +260,7 @@ test('a topic beyond the limit is counted with all others only, partitions likew
   assert.ok(topics.length >= 1 && topics.length <= 2, 'one a shard');
   assert.equal(page.value(`${traffic}totalproducerequests_total`), 9);
   assert.equal(page.samples.filter(({ name }) => name === 'kafka_log_log_logendoffset').length, 1);
-  assert.equal(page.value('millrace_partitions_left_out'), 2);
+  assert.equal(page.value('millrace_partitions_omitted'), 2);
 });
 
 test('a schema topic that can expire shows in the metrics and in status until it is compacted', async (t) => {

@@ -51,10 +51,20 @@ export function readRuns(directory = join(repositoryRoot, 'results')): Run[] {
   return files.sort().flatMap((name) => parseRuns(readFileSync(join(directory, name), 'utf8')));
 }
 
+const renamedWorkloads = new Map([['log-ins', 'authentication']]);
+
+/** Older results and command lines may use the deprecated name of a workload. */
+export function currentWorkloadName(name: string): string {
+  return renamedWorkloads.get(name) ?? name;
+}
+
 /** Runs of crash tests measure nothing and have no summary. */
 export function parseRuns(text: string): Run[] {
   const lines = text.split('\n').filter((line) => line.trim() !== '');
-  return lines.map((line) => JSON.parse(line) as Run).filter((run) => run.summary !== undefined);
+  return lines
+    .map((line) => JSON.parse(line) as Run)
+    .filter((run) => run.summary !== undefined)
+    .map((run) => ({ ...run, workload: currentWorkloadName(run.workload) }));
 }
 
 /** Whether each broker was warm before rounds counted. */

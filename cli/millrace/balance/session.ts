@@ -12,7 +12,7 @@ export interface MoveFlags {
   /** Seconds. */
   readonly sample: number;
   /** Milliseconds. */
-  readonly slowestAnswer?: number;
+  readonly maxResponseTime?: number;
   readonly without?: readonly number[];
 }
 
@@ -24,7 +24,7 @@ export function runSettings(flags: MoveFlags, signal: AbortSignal, say: (line: s
     bytesPerSecond: flags.throttle,
     tolerance: (flags.tolerance ?? defaultTolerancePercent) / 100,
     sampleMs: 1000 * flags.sample,
-    slowestAnswerMs: flags.slowestAnswer ?? defaultSlowestAnswerMs,
+    slowestAnswerMs: flags.maxResponseTime ?? defaultSlowestAnswerMs,
     leaving: flags.without ?? [],
     evensOut: true,
     signal,

@@ -40,23 +40,30 @@ function withPlace(command: Command, flag: '--to' | '--from'): Command {
   const place = new Option(`${flag} <place>`, 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
   return command
     .addOption(place.makeOptionMandatory())
-    .option('--config <file>', "a broker's properties: endpoint and keys of S3, and where its tiered storage is");
+    .option('--config <file>', "a broker's properties, for the S3 endpoint, credentials and tiered storage location");
 }
 
 export function addCreate(backup: Command, context: Context): void {
-  const segmentSize = new Option('--segment-size <bytes>', 'memory holds two segments for each partition being copied');
+  const segmentSize = new Option(
+    '--segment-size <bytes>',
+    'the segment size; two segments are buffered for each partition in progress',
+  );
   withPlace(backup.command('create'), '--to')
-    .description('back up the running cluster; only what is new since the last backup is copied')
-    .option('--topics <a,b>', 'only these topics and the offsets in them; * stands for any text', parseTopics)
-    .option('--every <span>', 'keep running, and back up every 15m, 1h …', (text) => parseSpan(text, longestIntervalMs))
-    .option('--full', 'copy everything anew')
-    .option('--throttle <bytes>', 'read no more in a second, such as 50MB', parseRate)
-    .option('--parallel <count>', 'partitions that are copied at a time', wholeNumber(1, 256), 4)
+    .description('take an incremental backup of the running cluster')
+    .option('--topics <a,b>', 'only these topics and their committed offsets; * is a wildcard', parseTopics)
+    .option('--every <span>', 'keep running, and take a backup at this interval, such as 15m or 1h', (text) =>
+      parseSpan(text, longestIntervalMs),
+    )
+    .option('--full', 'take a full backup instead of an incremental one')
+    .option('--throttle <bytes>', 'the maximum read rate per second, such as 50MB', parseRate)
+    .option('--parallel <count>', 'the number of partitions to back up concurrently', wholeNumber(1, 256), 4)
     .addOption(segmentSize.argParser(parseSegmentSize).default(32 * 2 ** 20, '32MiB'))
     .option('--metrics <host:port>', 'serve /metrics for Prometheus', parseListener)
     .option('--metrics-file <file>', "write the metrics to a file, for node_exporter's textfile collector")
-    .option('--late-after <span>', 'the age that raises the alert (default: three times --every, or 26h)', (text) =>
-      parseSpan(text),
+    .option(
+      '--late-after <span>',
+      'the backup age at which the alert fires (default: three times --every, or 26h)',
+      (text) => parseSpan(text),
     )
     .action(async (_options: object, command: Command) => {
       await (await import('../backup/create-command.ts')).create(command, context);
@@ -68,26 +75,26 @@ export function addUpkeep(backup: Command, context: Context): void {
   const flagsOf = (command: Command) => command.optsWithGlobals<PlaceFlags>();
 
   withPlace(backup.command('list [id]'), '--from')
-    .description('the backups in a place, or the topics of one')
+    .description('list the backups in a location, or the topics in one backup')
     .action(async (id: string | undefined, _options: object, command: Command) => {
       await (await load()).list(id, flagsOf(command), context);
     });
 
   withPlace(backup.command('verify [id]'), '--from')
-    .description('read a backup back, the newest by default, and check its checksums and offsets')
-    .option('--all', 'every backup')
+    .description('verify the checksums and offsets of a backup, by default the latest')
+    .option('--all', 'verify every backup')
     .action(async (id: string | undefined, _options: object, command: Command) => {
       await (await load()).verify(id, flagsOf(command), context);
     });
 
   withPlace(backup.command('prune'), '--from')
-    .description('remove the backups that no --keep option keeps, and what interrupted backups have left')
-    .option('--keep-last <count>', 'keep so many of the newest', wholeNumber(1))
-    .option('--keep-within <span>', 'keep those of the last 48h, 7d …', (text) => parseSpan(text))
-    .option('--keep-daily <count>', 'keep the last one of each of so many days', wholeNumber(1))
-    .option('--remove <ids>', 'remove these backups in any case', words)
-    .option('--unpin <pins>', 'remove these pins: no restored cluster reads their backups any more', words)
-    .option('--dry-run', 'only show what would be removed')
+    .description('delete backups that no --keep option retains, and leftovers of interrupted backups')
+    .option('--keep-last <count>', 'keep this many of the latest backups', wholeNumber(1))
+    .option('--keep-within <span>', 'keep backups newer than this, such as 48h or 7d', (text) => parseSpan(text))
+    .option('--keep-daily <count>', 'keep the last backup of each day, for this many days', wholeNumber(1))
+    .option('--remove <ids>', 'delete these backups regardless of the --keep options', words)
+    .option('--unpin <pins>', 'remove these pins, once no restored cluster reads from their backups', words)
+    .option('--dry-run', 'show what would be deleted, without deleting it')
     .action(async (_options: object, command: Command) => {
       await (await load()).prune(flagsOf(command), context);
     });

@@ -7,6 +7,8 @@ import { addRestore } from './restore.ts';
 const subcommands: readonly ((backup: Command, context: Context) => void)[] = [addCreate, addUpkeep, addRestore];
 
 export function addBackup(program: Command, context: Context): void {
-  const backup = program.command('backup').description('backups of a running cluster, in a bucket or a directory');
+  const backup = program
+    .command('backup')
+    .description('back up a running cluster to a bucket or directory, and restore it');
   for (const add of subcommands) add(backup, context);
 }

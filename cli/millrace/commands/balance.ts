@@ -12,6 +12,7 @@ import {
   warnOfOwnThrottles,
 } from '../balance/session.ts';
 import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
+import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;
@@ -31,43 +32,39 @@ function parseIds(text: string, earlier: readonly number[] = []): number[] {
 }
 
 function withMeasuring(command: Command, sampleSeconds: number): Command {
-  const throttle = new Option('--throttle <bytes>', 'what each broker may send and receive for moves in a second');
+  const throttle = new Option('--throttle <bytes>', 'the replication throttle of each broker, in bytes per second');
   return command
     .addOption(throttle.argParser(parseRate).default(50e6, '50MB'))
-    .option(
-      '--sample <seconds>',
-      'how long the traffic is measured; 0 leaves it out',
-      wholeNumber(0, 600),
-      sampleSeconds,
-    );
+    .option('--sample <seconds>', 'how long to sample traffic; 0 ignores traffic', wholeNumber(0, 600), sampleSeconds);
 }
 
 /** The options of every command that moves partitions. */
 export function withMoving(command: Command, sampleSeconds = 10): Command {
-  const help = 'moves slow down, then stop, while a broker takes longer to answer';
-  return withMeasuring(command, sampleSeconds).option(
-    '--slowest-answer <ms>',
+  const help = 'throttle, then cancel, reassignments while a broker takes longer than this to respond';
+  withMeasuring(command, sampleSeconds).option(
+    '--max-response-time <ms>',
     help,
     wholeNumber(1),
     defaultSlowestAnswerMs,
   );
+  return addDeprecatedFlag(command, '--slowest-answer', '--max-response-time');
 }
 
 export function withTolerance(command: Command): Command {
-  const help = 'how far a broker may be from its share';
+  const help = 'how far a broker may deviate from its target load';
   return command.option('--tolerance <percent>', help, wholeNumber(1, 100), defaultTolerancePercent);
 }
 
 export function addBalance(program: Command, context: Context): void {
   const balance = program
     .command('balance')
-    .description('spread partitions over the brokers by disk, traffic and leaders');
+    .description('reassign partitions to balance disk usage, traffic and leadership');
   const say = (line: string): void => context.say(line);
   const log = (text: string): void => say(text.replace(/^/gm, `${new Date().toISOString()} `));
-  const without = ['--without <ids>', 'empty these brokers, separated by commas', parseIds] as const;
+  const without = ['--without <ids>', 'a comma-separated list of brokers to drain', parseIds] as const;
 
   withTolerance(withMeasuring(balance.command('plan'), 10))
-    .description('show what would move, and why; changes nothing')
+    .description('show the proposed reassignments and their reasons, without executing them')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
       withCluster(context, command, { waitMs: null, say }, async (cluster, signal) => {
@@ -87,7 +84,7 @@ export function addBalance(program: Command, context: Context): void {
     );
 
   withTolerance(withMoving(balance.command('run')))
-    .description('make a plan and carry it out; Ctrl-C stops it, and the same command continues')
+    .description('plan and execute reassignments; Ctrl-C stops, and the same command resumes')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
       withCluster(context, command, { waitMs: null, say }, (cluster, signal) =>
@@ -99,8 +96,8 @@ export function addBalance(program: Command, context: Context): void {
     );
 
   withTolerance(withMoving(balance.command('auto'), 60))
-    .description('keep the cluster balanced until the command is stopped')
-    .option('--every <seconds>', 'the pause between two looks', wholeNumber(1, daySeconds), 300)
+    .description('balance the cluster continuously until stopped')
+    .option('--every <seconds>', 'the interval between checks', wholeNumber(1, daySeconds), 300)
     .action((flags: MoveFlags & { readonly every: number }, command: Command) =>
       withCluster(context, command, { waitMs: null, say: log }, async (cluster, signal) => {
         await warnOfOwnThrottles(cluster, log);

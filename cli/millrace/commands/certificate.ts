@@ -15,23 +15,23 @@ const readableByOwner = 0o600;
 export function addCertificate(program: Command, context: Context): void {
   const group = program
     .command('certificate')
-    .description('make certificates to try out TLS: for an authority, nodes and clients')
-    .option('-d, --directory <directory>', 'directory of the certificates and their authority', 'certificates')
+    .description('create a CA and node and client certificates for testing TLS')
+    .option('-d, --directory <directory>', 'the directory for the certificates and their CA', 'certificates')
     .configureHelp({ showGlobalOptions: false })
     .addHelpText(
       'after',
-      '\nThe first certificate makes the authority too. Both commands print the settings that use it.',
+      '\nThe CA is created with the first certificate. Both commands print the properties to configure.',
     );
   group
     .command('node <hosts...>')
-    .description('make a certificate for a node, with all its host names and addresses')
+    .description('create a node certificate for the given host names and addresses')
     .action((hosts: readonly string[], _options: object, command: Command) => {
       const files = issue(command.optsWithGlobals<CertificateOptions>().directory, hosts[0]!, hosts);
       context.say(`# for the properties of the node\n${settings(files)}`);
     });
   group
     .command('client <name>')
-    .description('make a certificate for a client, for listeners with ssl.client.auth=required')
+    .description('create a client certificate, for listeners with ssl.client.auth=required')
     .action((name: string, _options: object, command: Command) => {
       const files = issue(command.optsWithGlobals<CertificateOptions>().directory, name, []);
       context.say(`# for --command-config and other clients; the user is User:CN=${name}\nsecurity.protocol=SSL`);

@@ -15,7 +15,7 @@ export function addCompletion(program: Command, context: Context): void {
   program
     .command('completion')
     .configureHelp({ showGlobalOptions: false })
-    .description('print the completion of this command for a shell')
+    .description('print a shell completion script')
     .argument('<shell>', 'bash, zsh or fish')
     .action((shell: string) => {
       const known = shells.find((each) => each === shell);
@@ -39,7 +39,7 @@ function stepsOf(program: Command): Step[] {
 }
 
 function longNames(command: Command): string[] {
-  return command.options.flatMap((option: Option) => option.long ?? []);
+  return command.options.flatMap((option: Option) => (option.hidden ? [] : (option.long ?? [])));
 }
 
 function bash(steps: readonly Step[]): string {

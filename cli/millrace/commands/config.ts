@@ -30,10 +30,10 @@ interface ConfigOptions {
 export function addConfig(program: Command, context: Context): void {
   program
     .command('config <kind> <name>')
-    .description('show or change the settings of a topic, a broker or a group')
-    .option('-a, --all', 'settings with their default values too')
-    .option('--set <key=value>', 'change a setting; may be given several times', collect)
-    .option('--unset <key>', 'return a setting to its default; may be given several times', collect)
+    .description('describe or alter the configs of a topic, broker or group')
+    .option('-a, --all', 'include configs that have their default values')
+    .option('--set <key=value>', 'set a config; repeatable', collect)
+    .option('--unset <key>', 'reset a config to its default; repeatable', collect)
     .action(async (kind: string, name: string, options: ConfigOptions, command: Command) => {
       if (!Object.hasOwn(resourceTypes, kind)) {
         throw new CommandError(`"${kind}" has no settings: topic, broker or group is expected`);

@@ -26,14 +26,14 @@ const slowGroupMs = 10_000;
 export function addConsume(program: Command, context: Context): void {
   program
     .command('consume <topic>')
-    .description('print the records of a topic, a line each, up to its present end')
+    .description('print the records of a topic, one per line, up to the current log end offset')
     .option('--from <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z', 'earliest')
-    .option('-p, --partition <number>', 'only this partition', wholeNumber(0))
-    .option('-n, --count <number>', 'end after so many records', wholeNumber(1))
-    .option('-f, --follow', 'go on with new records until Ctrl-C')
-    .option('-g, --group <name>', 'read as a member of this group, from where it has committed')
-    .option('-k, --keys', 'print keys too, with a tab behind them')
-    .option('--committed', 'leave out records of transactions that were aborted or are still open')
+    .option('-p, --partition <number>', 'consume only this partition', wholeNumber(0))
+    .option('-n, --count <number>', 'exit after this many records', wholeNumber(1))
+    .option('-f, --follow', 'keep consuming new records until Ctrl-C')
+    .option('-g, --group <name>', 'join this consumer group and start from its committed offsets')
+    .option('-k, --keys', 'print each key and a tab before the value')
+    .option('--committed', 'use read_committed isolation, which hides aborted and open transactions')
     .action(async (topic: string, options: ConsumeOptions, command: Command) => {
       await context.withClient(command, (client, common) => consume(client, topic, options, common, context));
     });

@@ -9,8 +9,8 @@ import { dashboardFile } from '../dashboards/dashboard.ts';
 export function addDashboards(program: Command, context: Context): void {
   program
     .command('dashboards')
-    .description('writes alert rules for Prometheus and a dashboard for Grafana')
-    .requiredOption('--out <directory>', 'where the two files go; those of an earlier call are replaced')
+    .description('write Prometheus alert rules and a Grafana dashboard')
+    .requiredOption('--out <directory>', 'the output directory; existing files are overwritten')
     .action(({ out }: { readonly out: string }) => {
       const files = [
         ['millrace-alerts.yml', rulesFile(), 'name it in rule_files of Prometheus'],

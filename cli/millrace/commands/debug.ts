@@ -16,13 +16,13 @@ interface BundleOptions {
 export function addDebug(program: Command, context: Context): void {
   program
     .command('debug')
-    .description('help with finding a fault')
+    .description('troubleshooting tools')
     .command('bundle')
-    .description('writes one file with the state of the cluster, for a bug report; it has no records and no secrets')
+    .description('archive the state of the cluster for a bug report, without records or secrets')
     .option('--out <file>', 'a new .tar.gz file, or - for standard output (default: millrace-debug-TIME.tar.gz)')
-    .option('--config <file>', "a node's properties on this machine; adds them and a list of its files", collect)
-    .option('--log <file>', "a node's output on this machine; adds the end of it", collect)
-    .option('--metrics <url>', 'the metrics listener of a node that is no running broker', collect)
+    .option('--config <file>', "include a local node's properties and a list of its files", collect)
+    .option('--log <file>', "include the end of a local node's log file", collect)
+    .option('--metrics <url>', 'the metrics listener of a node that is not a running broker', collect)
     .action(async (options: BundleOptions, command: Command) => {
       const { out = `millrace-debug-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz` } = options;
       if (out === '-') {

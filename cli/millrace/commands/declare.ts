@@ -6,19 +6,19 @@ import { clusterLease } from '../lease/cluster-lease.ts';
 import { thisProcess } from '../lease/holder.ts';
 
 export function addDeclare(program: Command, context: Context): void {
-  const registry = new Option('--registry <url>', 'the schema registry').env('MILLRACE_REGISTRY');
+  const registry = new Option('--registry <url>', 'the URL of the schema registry').env('MILLRACE_REGISTRY');
 
   program
     .command('apply <files...>')
-    .description('give a cluster the topics, settings, ACLs, users, quotas and schemas that files declare')
-    .option('--dry-run', 'only show the difference, and have the cluster check it')
-    .option('--prune', 'also remove what the files lack, after a question')
+    .description('apply the topics, configs, ACLs, users, quotas and schemas declared in files')
+    .option('--dry-run', 'show the changes and have the cluster validate them, without applying them')
+    .option('--prune', 'also delete resources that the files do not declare, after confirmation')
     .option(
       '--prune-protected',
       "with --prune, also remove this command's own user, super users and the brokers' users",
     )
-    .option('-y, --yes', 'remove without the question')
-    .option('--set-secrets', 'write passwords and hidden settings even if the cluster has them')
+    .option('-y, --yes', 'delete without confirmation')
+    .option('--set-secrets', 'write passwords and sensitive configs even if they are already set')
     .option('--secrets <folder>', "passwords of Strimzi's KafkaUser resources, as FOLDER/SECRET/KEY")
     .addOption(registry)
     .action(async (files: string[], { secrets }: { secrets?: string }, command: Command) => {
@@ -38,7 +38,7 @@ export function addDeclare(program: Command, context: Context): void {
 
   program
     .command('export')
-    .description('print a file for `apply` that declares what the cluster has')
+    .description('print the current state of the cluster as a file for `apply`')
     .addOption(registry)
     .action(async (own: { registry?: string }, command: Command) => {
       const { sourcesOf } = await import('../declare/apply.ts');

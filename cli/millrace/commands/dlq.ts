@@ -35,14 +35,14 @@ const messageLength = 80;
 const maxNamed = 20;
 
 export function addDlq(program: Command, context: Context): void {
-  const dlq = program.command('dlq').description('dead letters of share groups and retry topics');
+  const dlq = program.command('dlq').description('manage the dead-letter queues of share groups and retry topics');
 
   dlq
     .command('list [topic]')
-    .description('the dead-letter topics, or the letters of one: what failed, why and how often')
-    .option('-g, --group <group>', 'only the letters of this group')
-    .option('-n, --limit <count>', 'at most so many letters', wholeNumber(1), 100)
-    .option('--from <partition:offset>', 'begin with this letter')
+    .description('list dead-letter topics, or the dead letters in one with their causes and delivery counts')
+    .option('-g, --group <group>', 'only the dead letters of this group')
+    .option('-n, --limit <count>', 'the maximum number of dead letters to list', wholeNumber(1), 100)
+    .option('--from <partition:offset>', 'start at this dead letter')
     .action(async (topic: string | undefined, options: ListOptions, command: Command) => {
       const from = options.from === undefined ? undefined : placeOf(options.from);
       await context.withClient(command, async (client, { format }) => {
@@ -58,7 +58,7 @@ export function addDlq(program: Command, context: Context): void {
 
   dlq
     .command('show <topic> <partition:offset>')
-    .description('one letter with its record; a record that the letter lacks is read from its source')
+    .description('show a dead letter and its record, which is fetched from the source topic if it was not copied')
     .action(async (topic: string, text: string, _options: object, command: Command) => {
       const place = placeOf(text);
       await context.withClient(command, (client, { format }) => show(client, topic, place, format, context));
@@ -66,13 +66,13 @@ export function addDlq(program: Command, context: Context): void {
 
   dlq
     .command('replay <topic> [partition:offset...]')
-    .description('send letters back, each once: to their retry topic, or to the partition of their share group')
-    .option('--all', 'all letters that were not sent back yet')
-    .option('-g, --group <group>', 'only the letters of this group')
-    .option('--to <topic>', 'send them to this topic, also if their own target is refused')
-    .option('--again', 'also letters that were sent back before')
-    .option('--ignore-timestamps', 'take the record at the source of a letter even if it is newer than the letter')
-    .option('--dry-run', 'only show the targets, and the letters that would be skipped')
+    .description('replay each dead letter once, to its retry topic or to the source partition of its share group')
+    .option('--all', 'all dead letters that have not been replayed')
+    .option('-g, --group <group>', 'only the dead letters of this group')
+    .option('--to <topic>', 'replay to this topic, even if the original target is rejected')
+    .option('--again', 'include dead letters that have already been replayed')
+    .option('--ignore-timestamps', 'use the source record even if it is newer than the dead letter')
+    .option('--dry-run', 'show the targets and the dead letters that would be skipped, without replaying')
     .action(async (topic: string, places: string[], options: ReplayOptions, command: Command) => {
       if (places.length > 0 === (options.all === true)) throw new CommandError('name either some letters or --all');
       const only = options.all === true ? undefined : places.map(placeOf);
@@ -87,9 +87,9 @@ export function addDlq(program: Command, context: Context): void {
 
   dlq
     .command('purge <topic>')
-    .description('delete letters')
-    .option('--all', 'all letters')
-    .option('--replayed', 'in each partition, the letters before the first one that was not sent back')
+    .description('delete dead letters')
+    .option('--all', 'all dead letters')
+    .option('--replayed', 'in each partition, the dead letters before the first one that has not been replayed')
     .action(async (topic: string, { all, replayed }: PurgeOptions, command: Command) => {
       if (all === replayed) throw new CommandError('name either --all or --replayed');
       await context.withClient(command, async (client, { format }) => {

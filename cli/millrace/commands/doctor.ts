@@ -14,7 +14,7 @@ import { examine, type Finding } from '../doctor/examine.ts';
 export function addDoctor(program: Command, context: Context): void {
   program
     .command('doctor [host:port]')
-    .description('why can I not connect? Walks the way of a client, and says what to change')
+    .description('diagnose connection problems by following the steps of a client, and suggest fixes')
     .action(async (address: string | undefined, _options: object, command: Command) => {
       const { server, format, commandConfig } = command.optsWithGlobals<CommonOptions>();
       const protection = commandConfig === undefined ? {} : clientSettings(readPropertiesFile(commandConfig));

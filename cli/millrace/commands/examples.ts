@@ -8,10 +8,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'millrace topic create orders --partitions 6',
     "echo 'hello' | millrace produce orders",
     'millrace consume orders --follow',
-    'millrace doctor broker1.example.com:9092  # why can I not connect?',
+    'millrace doctor broker1.example.com:9092  # diagnose connection problems',
   ],
   'millrace start': [
-    'millrace start                                      # on 127.0.0.1:9092, its data in ./data',
+    'millrace start                                      # on 127.0.0.1:9092, with data in ./data',
     'millrace start server.properties --override num.partitions=6',
     'millrace start --port 0 --json --override log.dirs=/tmp/test-1',
   ],
@@ -34,12 +34,12 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace topic list': ['millrace topic list --internal', 'millrace topic list --format json'],
   'millrace topic create': ['millrace topic create events --partitions 6 --config cleanup.policy=compact'],
   'millrace topic describe': ['millrace topic describe orders'],
-  'millrace topic grow': ['millrace topic grow orders --partitions 12'],
+  'millrace topic add-partitions': ['millrace topic add-partitions orders --partitions 12'],
   'millrace topic delete': ['millrace topic delete orders events'],
   'millrace produce': [
     "echo 'hello' | millrace produce orders",
     'millrace produce orders --file orders.txt --key-separator :',
-    'millrace produce copy --json < orders.json   # what `consume --format json` has printed',
+    'millrace produce copy --json < orders.json   # the output of `consume --format json`',
   ],
   'millrace consume': [
     'millrace consume orders --follow',
@@ -49,7 +49,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace group list': ['millrace group list'],
   'millrace group describe': ['millrace group describe billing'],
   'millrace group members': ['millrace group members billing'],
-  'millrace group why': ['millrace group why billing'],
+  'millrace group rebalances': ['millrace group rebalances billing'],
   'millrace group reset': ['millrace group reset billing --topic orders --to 2026-12-23T10:00:00Z --dry-run'],
   'millrace group delete': ['millrace group delete billing'],
   'millrace remote check': [

@@ -31,15 +31,18 @@ export function addGateway(program: Command, context: Context): void {
   program
     .command('gateway')
     .description('serve the schema registry and the REST proxy for any Kafka cluster, until stopped')
-    .option('--bootstrap-server <host:port>', 'brokers of the cluster (default: --server)')
+    .option('--bootstrap-server <host:port>', 'the bootstrap servers (default: --server)')
     .addOption(
-      new Option('--listen <urls>', 'http://host:port or https://host:port, several separated by commas').default(
+      new Option('--listen <urls>', 'a comma-separated list of http://host:port or https://host:port').default(
         'http://127.0.0.1:8081',
       ),
     )
     .option('--schemas-topic <name>', 'the topic that holds the schemas', '_schemas')
-    .option('--allowed-hosts <names>', 'host names of a proxy in front, several separated by commas')
-    .option('--allow-anonymous', 'let other machines use the client certificate of --command-config without a login')
+    .option('--allowed-hosts <names>', 'a comma-separated list of the host names of a reverse proxy')
+    .option(
+      '--allow-anonymous',
+      'let remote callers use the client certificate of --command-config without authenticating',
+    )
     .action(async (_options: object, command: Command) => {
       context.status = await serve(command.optsWithGlobals<GatewayCommandOptions>(), context);
     });

@@ -9,7 +9,9 @@ import type { CommonOptions, Context, Row } from '../context.ts';
 export function addMembers(group: Command, context: Context): void {
   group
     .command('members <name>')
-    .description('members and their partitions; their locked records in a share group, their tasks in a streams group')
+    .description(
+      'show members and their assignments, with locked records in a share group and tasks in a streams group',
+    )
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) =>
         context.print(await memberRows(client, name), format),

@@ -17,13 +17,11 @@ interface ResetOptions {
 }
 
 export function addGroup(program: Command, context: Context): void {
-  const group = program
-    .command('group')
-    .description('consumer, share and streams groups: what they read, and how far behind they are');
+  const group = program.command('group').description('manage consumer, share and streams groups, and show their lag');
 
   group
     .command('list')
-    .description('all groups')
+    .description('list groups')
     .action(async (_options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const groups = await client.admin.groups();
@@ -40,7 +38,7 @@ export function addGroup(program: Command, context: Context): void {
   group
     .command('describe <name>')
     .description(
-      'offsets, how many records are left to read, and which member reads them; for a share group its waiting and locked records',
+      'show committed offsets, consumer lag and assigned members; for a share group, its waiting and locked records',
     )
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
@@ -53,8 +51,9 @@ export function addGroup(program: Command, context: Context): void {
   addMembers(group, context);
 
   group
-    .command('why <name>')
-    .description('the last 50 rebalances, and why they happened')
+    .command('rebalances <name>')
+    .alias('why')
+    .description('show the last 50 rebalances and their causes')
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const rebalances = await rebalancesOf(client, name);
@@ -70,10 +69,10 @@ export function addGroup(program: Command, context: Context): void {
 function addChanges(group: Command, context: Context): void {
   group
     .command('reset <name>')
-    .description('set the offsets of a group without members to another place in a topic')
-    .requiredOption('-t, --topic <topic>', 'the topic')
+    .description('reset the offsets of an empty group for a topic')
+    .requiredOption('-t, --topic <topic>', 'the topic whose offsets to reset')
     .requiredOption('--to <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z')
-    .option('--dry-run', 'only show the offsets')
+    .option('--dry-run', 'show the new offsets without committing them')
     .action(async (name: string, options: ResetOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const offsets = await placesIn(client, options.topic, options.to);
@@ -84,7 +83,7 @@ function addChanges(group: Command, context: Context): void {
 
   group
     .command('delete <names...>')
-    .description('delete groups without members, with their offsets')
+    .description('delete empty groups and their offsets')
     .action(async (names: string[], _options: object, command: Command) => {
       await context.withClient(command, async (client) => {
         for (const name of names) {

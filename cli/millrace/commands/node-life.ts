@@ -2,19 +2,24 @@ import type { Command } from 'commander';
 import { CommandError } from '../../kit/command-error.ts';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../balance/session.ts';
 import { type Context, wholeNumber } from '../context.ts';
+import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { type NodeFlags, NodeWork } from '../node/node-work.ts';
 import { withMoving, withTolerance } from './balance.ts';
 import { withCluster } from './with-cluster.ts';
 
 const nodeId = wholeNumber(0);
-const timeout = ['--timeout <seconds>', 'give up when one wait takes longer (default: never)', wholeNumber(0)] as const;
+const timeout = [
+  '--timeout <seconds>',
+  'fail if any single wait takes longer (default: no timeout)',
+  wholeNumber(0),
+] as const;
 const startWith = [
   '--start-with <command>',
-  'a shell command that starts the node; it gets NODE_ID and NODE_HOST',
+  'a shell command that starts the node, run with NODE_ID and NODE_HOST set',
 ] as const;
 const stopWith = [
   '--stop-with <command>',
-  'a shell command that stops the node; it gets NODE_ID and NODE_HOST',
+  'a shell command that stops the node, run with NODE_ID and NODE_HOST set',
 ] as const;
 
 /** The commands wait for the lease, because a playbook may run them on all hosts at once. */
@@ -28,31 +33,30 @@ function underLease(context: Context, command: Command, steps: (work: NodeWork) 
 
 /** The steps are loaded when they are needed: they bring the code that formats directories. */
 export function addNodeLife(program: Command, context: Context): void {
-  const node = program.command('node').description('add, drain, replace and restart the nodes of a cluster, safely');
+  const node = program.command('node').description('safely add, decommission, replace and restart nodes');
   const say = (line: string): void => context.say(line);
   const withWork = (command: Command, steps: (work: NodeWork) => Promise<void>) => underLease(context, command, steps);
 
-  withTolerance(withMoving(node.command('add')))
-    .description(
-      'format and start a new node, give a controller its vote, and give a broker its share of the partitions',
-    )
-    .argument('<file|id>', 'the server.properties of a node on this machine, or the id of a broker that runs')
-    .option('--no-fill', 'move no partitions')
+  const add = withTolerance(withMoving(node.command('add')))
+    .description('format and start a new node, add a controller to the quorum, and reassign partitions to a broker')
+    .argument('<file|id>', 'the server.properties of a node on this machine, or the ID of a running broker')
+    .option('--no-balance', 'do not reassign partitions to the broker')
     .option(...startWith)
     .option(...timeout)
-    .action((what: string, flags: MoveFlags & { readonly fill: boolean }, command: Command) =>
+    .action((what: string, flags: MoveFlags & { readonly balance: boolean }, command: Command) =>
       withWork(command, async (work) => {
         const { addNode } = await import('../node/join.ts');
-        if (flags.fill) await warnOfOwnThrottles(work.cluster, say);
-        const fill = flags.fill ? runSettings(flags, work.signal, say) : null;
+        if (flags.balance) await warnOfOwnThrottles(work.cluster, say);
+        const fill = flags.balance ? runSettings(flags, work.signal, say) : null;
         await addNode(work, /^\d{1,10}$/.test(what) ? Number(what) : what, fill);
       }),
     );
+  addDeprecatedFlag(add, '--no-fill', '--no-balance');
 
   withMoving(node.command('drain'))
-    .description('move all partitions away from a node, running or dead')
-    .argument('<id>', 'its node.id', nodeId)
-    .option('--remove', 'then stop it, take its vote away and unregister it')
+    .description('reassign all partitions away from a running or failed node')
+    .argument('<id>', 'the node ID', nodeId)
+    .option('--remove', 'decommission the node: also stop it, remove it from the quorum and unregister it')
     .option(...stopWith)
     .option(...timeout)
     .action((id: number, flags: MoveFlags & { readonly remove?: boolean }, command: Command) =>
@@ -65,9 +69,9 @@ export function addNodeLife(program: Command, context: Context): void {
 
   node
     .command('replace')
-    .description('bring back a node that lost its disks, with its partitions and its vote')
-    .argument('<file>', 'its server.properties, on its machine')
-    .option('--force', 'also if no other broker has the records of some partitions')
+    .description('rebuild a node that lost its disks, including its replicas and quorum membership')
+    .argument('<file>', 'the server.properties of the node, which must be on this machine')
+    .option('--force', 'proceed even if some partitions have no other replica with their records')
     .option(...startWith)
     .option(...timeout)
     .action((file: string, _flags: NodeFlags, command: Command) =>
@@ -76,10 +80,10 @@ export function addNodeLife(program: Command, context: Context): void {
 
   node
     .command('restart')
-    .description('restart nodes one by one, each when the cluster can do without it')
-    .argument('[ids...]', 'their node.id', (text: string, ids: number[] = []) => [...ids, nodeId(text)])
-    .option('--all', 'all nodes that run, the active controller last')
-    .option('--force', 'also if partitions or the quorum have no replica to spare')
+    .description('perform a rolling restart, waiting until each node is safe to stop')
+    .argument('[ids...]', 'the node IDs', (text: string, ids: number[] = []) => [...ids, nodeId(text)])
+    .option('--all', 'restart all running nodes, the active controller last')
+    .option('--force', 'proceed even if partitions or the quorum have no replica to spare')
     .option(...stopWith)
     .option(...startWith)
     .option(...timeout)

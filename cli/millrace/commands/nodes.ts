@@ -15,10 +15,10 @@ export function addNodes(program: Command, context: Context): void {
   program
     .command('start [file]')
     .configureHelp(local)
-    .description('start a node, with a server.properties or without; `start` itself may be left out')
-    .option('--override <key=value>', 'a property that wins over the file; may be given several times')
-    .option('--port <port>', 'the port for clients; 0 for one that the system chooses')
-    .option('--json', 'print one line of JSON when the node serves, for programs that start it')
+    .description('start a node, optionally from a server.properties file; `start` may be omitted')
+    .option('--override <key=value>', 'override a property of the file; repeatable')
+    .option('--port <port>', 'the client port; 0 picks a free port')
+    .option('--json', 'print one line of JSON when the node is ready')
     .action(() => {
       throw new CommandError('`start` must be the first word');
     });
@@ -26,9 +26,9 @@ export function addNodes(program: Command, context: Context): void {
   program
     .command('stop')
     .configureHelp(local)
-    .description('stop nodes of this installation: all, or those that the options name')
-    .option('--node-id <id>', 'only this node')
-    .addOption(new Option('--process-role <role>', 'only nodes that have this role').choices(['broker', 'controller']))
+    .description('stop all nodes of this installation, or those that the options select')
+    .option('--node-id <id>', 'stop only this node')
+    .addOption(new Option('--process-role <role>', 'stop only nodes with this role').choices(['broker', 'controller']))
     .action(async ({ nodeId, processRole: role }: { readonly nodeId?: string; readonly processRole?: string }) => {
       const { stopNodes } = await import('../../kit/server/stop-nodes.ts');
       stopNodes({ nodeId, role });
@@ -37,22 +37,26 @@ export function addNodes(program: Command, context: Context): void {
   program
     .command('cluster')
     .configureHelp(local)
-    .description('start a cluster on this machine; Ctrl-C stops it')
-    .option('--nodes <count>', 'brokers (default: 3); they are controllers too', wholeNumber(1, clusterLimits.nodes))
+    .description('start a local cluster; Ctrl-C stops it')
+    .option(
+      '--nodes <count>',
+      'the number of brokers, which are also controllers (default: 3)',
+      wholeNumber(1, clusterLimits.nodes),
+    )
     .option(
       '--controllers <count>',
-      'nodes that are only controllers; the brokers are then only brokers',
+      'run this many dedicated controllers instead of combined nodes',
       wholeNumber(0, clusterLimits.nodes),
     )
-    .option('--dir <directory>', "where the nodes' data is (default: data/cluster); what is there is used again")
+    .option('--dir <directory>', 'the data directory; existing data is reused (default: data/cluster)')
     .option(
       '--base-port <port>',
-      'the first port (default: 9092). Each node takes the next two, for clients and controllers; its metrics are ' +
-        '100 above the first of them, and its console 200',
+      'the first port (default: 9092); each node takes two, for clients and controllers, with its metrics 100 ' +
+        'and its console 200 above the first',
       wholeNumber(1024, 65_000),
     )
-    .option('--override <key=value>', 'a property of every node; may be given several times', collect)
-    .option('--clean', 'start without data: remove everything in the directory')
+    .option('--override <key=value>', 'set a property on every node; repeatable', collect)
+    .option('--clean', 'delete everything in the data directory before starting')
     .action(async (flags: ClusterFlags) => {
       const options = clusterOptions(flags, join(workFolder(), 'data/cluster'));
       const { startCluster } = await import('../cluster/start.ts');

@@ -31,18 +31,18 @@ const byKey = 'by-key';
 export function addProduce(program: Command, context: Context): void {
   program
     .command('produce <topic>')
-    .description('write records: each line of the input is a value, or with --json a whole record')
-    .option('-f, --file <file>', 'read this file, not standard input')
-    .option('-j, --json', 'each line is a record as `consume --format json` prints it')
+    .description('produce each input line as a value, or with --json as a whole record')
+    .option('-f, --file <file>', 'read this file instead of standard input')
+    .option('-j, --json', 'parse each line as a record in the format of `consume --format json`')
     .option('-k, --key <key>', 'the key of every record')
-    .option('-K, --key-separator <text>', 'what stands between key and value in each line')
+    .option('-K, --key-separator <text>', 'the separator between key and value in each line')
     .option(
       '-p, --partition <number>',
-      `the partition of every record; or ${byKey}, whatever the input says`,
+      `the partition of every record, or ${byKey} to ignore the partitions in the input`,
       readPartition,
     )
-    .option('-H, --header <key=value>', 'a header of every record; may be given several times', collect)
-    .addOption(program.createOption('-z, --compression <codec>', 'how batches are compressed').choices(codecs))
+    .option('-H, --header <key=value>', 'a header to add to every record; repeatable', collect)
+    .addOption(program.createOption('-z, --compression <codec>', 'the compression codec').choices(codecs))
     .action(async (topic: string, options: ProduceOptions, command: Command) => {
       const read = lineReader(options);
       const { stdin, stderr } = context.streams;

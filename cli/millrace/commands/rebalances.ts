@@ -1,4 +1,4 @@
-/** What `millrace group why` says about the rebalances of a group. */
+/** What `millrace group rebalances` says about the rebalances of a group. */
 import type { NamedMembers, PastRebalance } from '../../../engine/protocol/group-calls.ts';
 import type { CommonOptions, Row } from '../context.ts';
 

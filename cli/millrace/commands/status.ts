@@ -14,7 +14,7 @@ import { describeTier } from './tier-status.ts';
 export function addStatus(program: Command, context: Context): void {
   program
     .command('status')
-    .description('the nodes of the cluster, and whether its partitions are well')
+    .description('show the nodes, the quorum and partition health')
     .action(async (_options: object, command: Command) => {
       await context.withClient(command, async (client, { format, server }) => {
         const members = await describeMembers((key, request) => client.call(key, request));

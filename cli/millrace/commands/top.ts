@@ -21,11 +21,11 @@ const usualRows = 10;
 export function addTop(program: Command, context: Context): void {
   program
     .command('top')
-    .description('brokers, the busiest partitions and clients, and the groups that are furthest behind, live')
-    .option('--interval <seconds>', 'the time that each view covers', wholeNumber(1, 600), 2)
-    .option('--rows <count>', `the most rows of each table (default: what fits, or ${usualRows})`, wholeNumber(1))
+    .description('show a live view of brokers, the busiest partitions and clients, and consumer lag')
+    .option('--interval <seconds>', 'the refresh interval', wholeNumber(1, 600), 2)
+    .option('--rows <count>', `the maximum rows per table (default: as many as fit, or ${usualRows})`, wholeNumber(1))
     .option('--shards', 'add the load of each shard, and the number of handoffs between shards')
-    .option('--once', 'print one view and end, as when the output is no terminal')
+    .option('--once', 'print one view and exit, which is the default if the output is not a terminal')
     .action(async (options: TopOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const watch = new ClusterWatch(client);

@@ -15,12 +15,12 @@ interface CreateOptions {
 const requestWaitMs = 30_000;
 
 export function addTopic(program: Command, context: Context): void {
-  const topic = program.command('topic').description('list, create, describe, grow and delete topics');
+  const topic = program.command('topic').description('manage topics');
 
   topic
     .command('list')
-    .description('all topics')
-    .option('--internal', 'internal topics too')
+    .description('list topics')
+    .option('--internal', 'include internal topics')
     .action(async ({ internal = false }: { internal?: boolean }, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const topics = await client.admin.allTopics();
@@ -36,9 +36,9 @@ export function addTopic(program: Command, context: Context): void {
   topic
     .command('create <name>')
     .description('create a topic')
-    .option('-p, --partitions <count>', 'partitions; otherwise as the brokers are set', wholeNumber(1))
-    .option('-r, --replicas <count>', 'replicas of each partition', wholeNumber(1, 0x7fff))
-    .option('-c, --config <key=value>', 'a setting of the topic; may be given several times', collect)
+    .option('-p, --partitions <count>', 'the partition count (default: num.partitions of the brokers)', wholeNumber(1))
+    .option('-r, --replicas <count>', 'the replication factor', wholeNumber(1, 0x7fff))
+    .option('-c, --config <key=value>', 'a topic config; repeatable', collect)
     .action(async (name: string, options: CreateOptions, command: Command) => {
       const configs = Object.fromEntries((options.config ?? []).map(keyAndValue));
       await context.withClient(command, async (client) => {
@@ -54,7 +54,7 @@ export function addTopic(program: Command, context: Context): void {
 
   topic
     .command('describe <name>')
-    .description('the partitions of a topic: leaders, replicas and offsets')
+    .description('show the leader, replicas, ISR and offsets of each partition')
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         context.print(await partitionRows(client, await client.admin.topic(name)), format);
@@ -62,9 +62,10 @@ export function addTopic(program: Command, context: Context): void {
     });
 
   topic
-    .command('grow <name>')
-    .description('add partitions to a topic; records with a key may go to other partitions from then on')
-    .requiredOption('-p, --partitions <count>', 'partitions that the topic has then', wholeNumber(1))
+    .command('add-partitions <name>')
+    .alias('grow')
+    .description('increase the partition count; keys may then map to different partitions')
+    .requiredOption('-p, --partitions <count>', 'the new total partition count', wholeNumber(1))
     .action(async (name: string, { partitions: count }: { partitions: number }, command: Command) => {
       await context.withClient(command, async (client) => {
         const request = { topics: [{ name, count, assignments: null }], timeoutMs: requestWaitMs, validateOnly: false };
@@ -76,7 +77,7 @@ export function addTopic(program: Command, context: Context): void {
 
   topic
     .command('delete <names...>')
-    .description('delete topics with all their records')
+    .description('delete topics and all their records')
     .action(async (names: string[], _options: object, command: Command) => {
       await context.withClient(command, async (client) => {
         for (const name of names) {

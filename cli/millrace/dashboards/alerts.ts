@@ -33,7 +33,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceVoterMissing',
     severity: 'warning',
-    expression: 'max by (job) (millrace_silent_voters or millrace_controller_without_vote) > 0',
+    expression: 'max by (job) (millrace_unresponsive_voters or millrace_controller_without_vote) > 0',
     forMinutes: 5,
     summary:
       'A controller of {{ $labels.job }} is unresponsive or not a voter, so the quorum tolerates fewer failures.',
@@ -95,7 +95,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceShardDied',
     severity: 'warning',
-    expression: 'increase(millrace_shard_deaths_total[10m]) > 0',
+    expression: 'increase(millrace_shard_restarts_total[10m]) > 0',
     forMinutes: 0,
     summary: 'Shard {{ $labels.shard }} of {{ $labels.instance }} crashed and was restarted.',
     action: 'Report a bug, and attach the output of `millrace debug bundle --log SERVER_LOG`.',
@@ -122,7 +122,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceLagNotMeasured',
     severity: 'warning',
-    expression: 'millrace_lag_offsets_left_out > 0',
+    expression: 'millrace_lag_offsets_omitted > 0',
     forMinutes: 10,
     summary:
       '{{ $labels.instance }} does not measure the lag of {{ $value }} offsets, so some groups are not monitored.',

@@ -63,7 +63,7 @@ function tablesOf({ brokers, partitions, clients, groups }: Overview): Table[] {
       }),
     },
     {
-      figures: ['LAG', 'BEHIND', 'MEMBERS'],
+      figures: ['LAG', 'TIME LAG', 'MEMBERS'],
       name: 'GROUP',
       rows: groups.map(({ records, seconds, members, group, isShare }) => {
         return [countText(records), ageText(seconds), String(members ?? '-'), isShare ? `${group} (share)` : group];

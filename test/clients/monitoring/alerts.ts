@@ -68,9 +68,9 @@ const isWell = (page: Scrape): boolean =>
   [
     offline,
     'kafka_server_replicamanager_underreplicatedpartitions',
-    'millrace_silent_voters',
-    'millrace_lag_offsets_left_out',
-    'millrace_lag_offsets_unanswered',
+    'millrace_unresponsive_voters',
+    'millrace_lag_offsets_omitted',
+    'millrace_lag_offsets_unknown',
   ].every((name) => page.sum(name) === 0);
 const isCaughtUp = (page: Scrape): boolean =>
   isWell(page) && page.samples.every(({ name, value }) => !name.endsWith('max_lag_seconds') || value === 0);
@@ -101,7 +101,7 @@ async function groupsFallBehind(): Promise<Phase> {
   return phaseWithAny(
     (page) => page.sum('kafka_consumergroup_max_lag_seconds', { consumergroup: 'a' }) > 300,
     (page) => page.sum('kafka_sharegroup_max_lag_seconds') > 300,
-    (page) => page.sum('millrace_lag_offsets_left_out') > 0,
+    (page) => page.sum('millrace_lag_offsets_omitted') > 0,
   );
 }
 
@@ -165,7 +165,7 @@ test('each alert fires when its trouble comes, and goes out when it is mended', 
 
   await three.kill();
   const lost = await phaseWithAny(
-    (page) => page.sum('millrace_silent_voters') > 0,
+    (page) => page.sum('millrace_unresponsive_voters') > 0,
     (page) => page.sum('kafka_server_replicamanager_underminisrpartitioncount') > 0 && page.sum(offline) > 0,
   );
   add(lost, ['NodeDown', 'VoterMissing', 'OfflinePartitions', 'UnderMinInSyncReplicas', 'UnderReplicatedPartitions']);
@@ -216,7 +216,7 @@ async function shardDies(t: TestContext): Promise<[Scrape, Scrape]> {
   const pageWith = (deaths: number) =>
     eventually(async () => {
       const page = await scrape(port);
-      return isWell(page) && page.sum('millrace_shard_deaths_total') === deaths && page;
+      return isWell(page) && page.sum('millrace_shard_restarts_total') === deaths && page;
     });
   const before = await pageWith(0);
   await node.inflict({ shard: 0, kind: 'throw' });

@@ -45,8 +45,7 @@ test('the coordinator tells the lag in records and seconds, whichever broker and
     const page = await scrapeUntil(
       node,
       (one) =>
-        one.sum('kafka_consumergroup_lag', { consumergroup }) === 17 &&
-        one.value('millrace_lag_offsets_unanswered') === 0,
+        one.sum('kafka_consumergroup_lag', { consumergroup }) === 17 && one.value('millrace_lag_offsets_unknown') === 0,
     );
     const each = (name: string) =>
       committed.map((_, partition) => page.value(name, { consumergroup, topic, partition: String(partition) })!);

@@ -1,4 +1,4 @@
-/** The reasons for rebalances of classic groups that `millrace group why` shows. */
+/** The reasons for rebalances of classic groups that `millrace group rebalances` shows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GroupCall } from '#engine/protocol/group-calls.ts';

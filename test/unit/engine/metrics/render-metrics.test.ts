@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalogue.ts';
 import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
 import { type ExpositionFormat, pageOf } from '#engine/metrics/exposition.ts';
 import type { GroupLag } from '#engine/metrics/lag.ts';
@@ -101,6 +101,13 @@ test('every metric of the catalogue is written, and nothing twice, in both forma
     assert.deepEqual(unwritten, [], 'no file engine/metrics/collect-*.ts writes these metrics of the catalogue');
     assert.deepEqual([...types.keys()].sort(), expected.sort());
   }
+  const { samples } = render(source);
+  const series = (metric: string) =>
+    samples.filter(({ name }) => name === metric).map(({ labels, value }) => ({ labels, value }));
+  for (const [current, deprecated] of deprecatedMetricNames) {
+    assert.notDeepEqual(series(current), [], current);
+    assert.deepEqual(series(deprecated), series(current), deprecated);
+  }
 });
 
 test('a node that is only a controller does not say that there are no partitions, none of them offline', () => {
@@ -166,7 +173,7 @@ test('partitions are counted as they are, and have metrics of their own up to th
   assert.equal(page.sum('kafka_log_logmanager_logdirectoryoffline'), 1);
   assert.equal(page.samples.filter(({ name }) => name === 'kafka_log_log_size').length, 2);
   assert.equal(page.value('kafka_log_log_logendoffset', { topic: 'a.topic', partition: '1' }), 2 ** 40);
-  assert.equal(page.value('millrace_partitions_left_out'), 2);
+  assert.equal(page.value('millrace_partitions_omitted'), 2);
 });
 
 test("a deleted topic's counters go with it, and what takes its cells begins at nothing", () => {
@@ -205,7 +212,7 @@ test('the partitions that are furthest behind have samples of their lag, and all
   assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup }), 90);
   assert.equal(page.value('kafka_consumergroup_max_lag_seconds', { consumergroup: 'empty' }), undefined);
   assert.equal(page.value('kafka_consumergroup_members', { consumergroup: 'empty' }), 2);
-  const counts = ['samples_left_out', 'offsets_left_out', 'offsets_unanswered'];
+  const counts = ['samples_omitted', 'offsets_omitted', 'offsets_unknown'];
   assert.deepEqual(
     counts.map((name) => page.value(`millrace_lag_${name}`)),
     [2, 3, 1],

@@ -138,3 +138,11 @@ test('one command measures exactly the figures of the overview, in at most 75 mi
   assert.ok(steps.every(({ options }) => options.warmSeconds === 60));
   assert.ok(steps.reduce((sum, { seconds }) => sum + seconds, 0) <= 75 * 60);
 });
+
+test('results of the workload log-ins count as those of authentication', () => {
+  const lines = ['log-ins', 'authentication'].map((name) => JSON.stringify(run('2026-01-02', name, 1)));
+  assert.deepEqual(
+    parseRuns(lines.join('\n')).map(({ workload }) => workload),
+    ['authentication', 'authentication'],
+  );
+});

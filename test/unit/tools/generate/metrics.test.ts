@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { currentMetricDefinitions } from '#engine/metrics/catalogue.ts';
 import { metricsPage, renderMetricsPage } from '../../../../tools/generate/metrics.ts';
 
 test('docs/reference/metrics.md is what the table of metrics says', () => {
@@ -10,7 +10,7 @@ test('docs/reference/metrics.md is what the table of metrics says', () => {
 
 test('every metric has its place on the page, once', () => {
   const page = renderMetricsPage();
-  for (const { name, type } of metricDefinitions) {
+  for (const { name, type } of currentMetricDefinitions) {
     const shown = type === 'info' ? `${name}_info` : name;
     assert.equal(page.split(`\n| \`${shown}\` |`).length, 2, shown);
   }

@@ -52,7 +52,7 @@ test('the tables share the height, brokers are added up, and a silent broker has
     '      IN/S      OUT/S REQUESTS/S  CLIENT',
     '    6.0 MB        0 B      2.0 k  a\u{fffd}b  alice@h',
     '',
-    '       LAG     BEHIND    MEMBERS  GROUP',
+    '       LAG   TIME LAG    MEMBERS  GROUP',
     '     2.0 M     17 min          -  g (share)',
   ]);
   assert.deepEqual([lines(13).length, lines(13).at(-1)], [13, lines(100).at(-1)]);

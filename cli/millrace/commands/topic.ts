@@ -36,7 +36,7 @@ export function addTopic(program: Command, context: Context): void {
   topic
     .command('create <name>')
     .description('create a topic')
-    .option('-p, --partitions <count>', 'the partition count (default: num.partitions of the brokers)', wholeNumber(1))
+    .option('-p, --partitions <count>', 'the partition count (default: num.partitions)', wholeNumber(1))
     .option('-r, --replicas <count>', 'the replication factor', wholeNumber(1, 0x7fff))
     .option('-c, --config <key=value>', 'a topic config; repeatable', collect)
     .action(async (name: string, options: CreateOptions, command: Command) => {
@@ -61,6 +61,22 @@ export function addTopic(program: Command, context: Context): void {
       });
     });
 
+  addPartitionsCommand(topic, context);
+
+  topic
+    .command('delete <names...>')
+    .description('delete topics and all their records')
+    .action(async (names: string[], _options: object, command: Command) => {
+      await context.withClient(command, async (client) => {
+        for (const name of names) {
+          await client.admin.deleteTopic(name);
+          context.say(`deleted ${name}`);
+        }
+      });
+    });
+}
+
+function addPartitionsCommand(topic: Command, context: Context): void {
   topic
     .command('add-partitions <name>')
     .alias('grow')
@@ -73,18 +89,6 @@ export function addTopic(program: Command, context: Context): void {
         for (const each of results) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
       });
       context.say(`${name} has ${count} partitions`);
-    });
-
-  topic
-    .command('delete <names...>')
-    .description('delete topics and all their records')
-    .action(async (names: string[], _options: object, command: Command) => {
-      await context.withClient(command, async (client) => {
-        for (const name of names) {
-          await client.admin.deleteTopic(name);
-          context.say(`deleted ${name}`);
-        }
-      });
     });
 }
 

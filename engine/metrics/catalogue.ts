@@ -98,14 +98,14 @@ kafka_coordinator_group_groupmetadatamanager_numgroupsstable | gauge | | Groups 
 kafka_coordinator_group_groupmetadatamanager_numgroupsdead | gauge | | Groups that are being deleted.
 kafka_coordinator_group_groupmetadatamanager_numoffsets | gauge | | Offsets that these groups have committed.
 kafka_server_group_coordinator_metrics_group_count | gauge | protocol | Groups that this node coordinates.
-kafka_server_group_coordinator_metrics_consumer_group_count | gauge | state | Consumer protocol groups that this node coordinates, by state: empty, assigning, reconciling or stable.
+kafka_server_group_coordinator_metrics_consumer_group_count | gauge | state | Consumer protocol groups that this node coordinates, by state: empty, assigning (a new target assignment is due), reconciling (members are waiting for partitions) or stable.
 kafka_server_group_coordinator_metrics_group_completed_rebalance_count | gauge | | Rebalances of classic groups completed since the node started.
-kafka_server_group_coordinator_metrics_consumer_group_rebalance_count | gauge | | Rebalances of consumer protocol groups since the node started.
-kafka_server_group_coordinator_metrics_streams_group_count | gauge | state | Streams groups that this node coordinates, by state: empty, not_ready, assigning, reconciling or stable.
-kafka_server_group_coordinator_metrics_streams_group_rebalance_count | gauge | | Rebalances of streams groups since the node started.
+kafka_server_group_coordinator_metrics_consumer_group_rebalance_count | gauge | | Rebalances of consumer protocol groups begun since the node started.
+kafka_server_group_coordinator_metrics_streams_group_count | gauge | state | Streams groups that this node coordinates, by state: empty, not_ready (topics are missing or not copartitioned), assigning, reconciling or stable.
+kafka_server_group_coordinator_metrics_streams_group_rebalance_count | gauge | | Rebalances of streams groups begun since the node started.
 kafka_server_group_coordinator_metrics_offset_commit_count | gauge | | Offsets committed since the node started.
 kafka_server_group_coordinator_metrics_share_group_count | gauge | state | Share groups that this node coordinates: empty or stable.
-kafka_server_group_coordinator_metrics_share_group_rebalance_count | gauge | | Rebalances of share groups since the node started.
+kafka_server_group_coordinator_metrics_share_group_rebalance_count | gauge | | Rebalances of share groups begun since the node started.
 kafka_server_share_coordinator_metrics_write_total | counter | | Records of share state that the share coordinators of this node have written.
 kafka_server_group_coordinator_metrics_offset_expiration_count | gauge | | Offsets that expired since the node started.
 kafka_server_group_coordinator_metrics_offset_deletion_count | gauge | | Offsets that administrators deleted since the node started.
@@ -146,7 +146,7 @@ kafka_log_log_retentionsizein_percent | gauge | topic, partition | The log size 
 kafka_log_log_logstartoffset | gauge | topic, partition | The log start offset.
 kafka_log_log_logendoffset | gauge | topic, partition | The log end offset.
 kafka_log_logcleanermanager_max_dirty_percent | gauge | | The highest dirty ratio of any compacted log, in percent, as of the cleaner's last check.
-kafka_log_logcleanermanager_uncleanable_partitions_count | gauge | | Logs whose compaction failed. They keep growing until the next restart.
+kafka_log_logcleanermanager_uncleanable_partitions_count | gauge | | Logs whose compaction failed. They are not retried, and keep growing until the next restart.
 kafka_log_logcleanermanager_time_since_last_run_ms | gauge | | Milliseconds since the cleaner last looked for logs to clean; 0 if it is turned off.
 kafka_log_logflushstats_logflushrateandtimems | summary | | Flushes of logs to disk, in milliseconds.
 kafka_server_raft_metrics_current_state | info | state | The node's role in the metadata quorum. Non-voters, including broker-only nodes, are observers.

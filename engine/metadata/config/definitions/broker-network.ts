@@ -25,7 +25,7 @@ metric.reporters | LIST | org.apache.kafka.common.metrics.JmxReporter | list | l
 metrics.num.samples | INT | 2 | [1,...] | low | read-only, no effect | The number of samples used to compute rates.
 metrics.recording.level | STRING | INFO | | low | read-only, no effect | The metrics recording level: INFO, DEBUG or TRACE.
 metrics.sample.window.ms | LONG | 30000 | [1,...] | low | read-only, no effect | The duration of each sample.
-num.io.threads | INT | 8 | [1,...] | high | cluster-wide | The maximum number of shards, the threads that own partitions and serve connections, capped at the core count (see millrace.shards.max and millrace.shards.min). If unset, it is one fewer than the core count, and at least one. Dynamic changes are accepted, but apply only after a restart.
+num.io.threads | INT | 8 | [1,...] | high | cluster-wide | The maximum number of shards, the threads that own partitions and serve connections, capped at the core count (see millrace.shards.max and millrace.shards.min). If unset, it is one fewer than the core count, and at least one. It is read from the configuration file at startup. Dynamic changes are accepted and described, as in Apache Kafka, but do not change the shards.
 num.network.threads | INT | 3 | [1,...] | high | cluster-wide, no effect | The number of network threads per listener in Apache Kafka. Millrace's shards do their own network I/O.
 num.partitions | INT | 1 | [1,...] | medium | read-only | The partition count of topics that are auto-created or created with -1 partitions.
 producer.purgatory.purge.interval.requests | INT | 1000 | | medium | read-only, no effect | The purge interval, in requests, of Apache Kafka's Produce purgatory.

@@ -39,7 +39,7 @@ sasl.oauthbearer.assertion.claim.jti.include | BOOLEAN | false | | medium | read
 sasl.oauthbearer.assertion.claim.nbf.seconds | INT | 60 | [0,...,3600] | low | read-only, no effect | How far in the past the nbf claim is set.
 sasl.oauthbearer.assertion.claim.sub | STRING | null | | medium | read-only, no effect | The sub claim of the client assertion.
 sasl.oauthbearer.assertion.file | STRING | null | | medium | read-only, no effect | A file containing a pre-generated assertion.
-sasl.oauthbearer.assertion.private.key.file | STRING | null | | medium | read-only, no effect | File of the private key the client assertions are signed with.
+sasl.oauthbearer.assertion.private.key.file | STRING | null | | medium | read-only, no effect | The file of the private key that signs client assertions.
 sasl.oauthbearer.assertion.private.key.passphrase | PASSWORD | null | | medium | read-only, no effect | The passphrase of the assertion's private key.
 sasl.oauthbearer.assertion.template.file | STRING | null | | medium | read-only, no effect | A JSON file with header and claims to start assertions from.
 sasl.oauthbearer.client.credentials.client.id | STRING | null | | medium | read-only | Client id for the OAuth client credentials grant.

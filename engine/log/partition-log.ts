@@ -10,14 +10,14 @@ import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import { delayFileName } from './file-names.ts';
 import { Flusher } from './flusher.ts';
-import type { EpochEndOffset } from './leader-epochs.ts';
 import { lendRecords } from './lend.ts';
-import { closedError, type Finished, type LogDone, LogError, type LogFailure } from './log-error.ts';
+import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
+import { LogStatus } from './log-status.ts';
 import { exportLog, type LogData } from './log-transfer.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './offset-lookup.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
-import type { AppendOrigin, ProducerState, ProducerVerdict } from './producer-state.ts';
+import type { AppendOrigin, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
 import { advanceLogStart, retain, retentionDueMs } from './retention.ts';
@@ -35,135 +35,39 @@ import { whileGone } from './while-gone.ts';
  * To append: call `checkProducer`, write `nextOffset` and the leader epoch into the batch, and call `stage`; at the end
  * of the turn call `submit`. The staged memory must not change until `submit` calls back, and is not used afterwards.
  */
-export class PartitionLog {
-  readonly #state: LogState;
+export class PartitionLog extends LogStatus {
   readonly #flusher: Flusher;
   readonly #appender: Appender;
   readonly #reader: LogReader;
 
   constructor(state: LogState) {
-    this.#state = state;
+    super(state);
     this.#flusher = new Flusher(state);
     this.#appender = new Appender(state, this.#flusher);
     this.#reader = new LogReader(state);
   }
 
-  /** Path of the partition's directory in its log directory. */
-  get directory(): string {
-    return this.#state.directory;
-  }
-
-  /** First offset that may be read, from disk or from the tier. */
-  get logStartOffset(): number {
-    return this.#state.logStartOffset;
-  }
-
-  /** First offset that may be read from disk. Only a tiered log has offsets below it. */
-  get localLogStartOffset(): number {
-    return this.#state.localLogStartOffset;
-  }
-
-  /** The last offset that is safely in the tier; -1 after the log was opened, until it is set. */
-  get highestTieredOffset(): number {
-    return this.#state.highestTieredOffset;
-  }
-
   setHighestTieredOffset(offset: number): void {
-    this.#state.highestTieredOffset = offset;
+    this.state.highestTieredOffset = offset;
   }
 
   sealedSegments(): SealedSegments {
-    return new SealedSegments(this.#state, () => this.#flusher.flushSealed());
-  }
-
-  /** Where each leader epoch begins, from the log start on. */
-  get epochs(): readonly EpochStart[] {
-    return this.#state.epochs.entries();
-  }
-
-  /** The offset after the last written batch, up to which readers and followers see the log. */
-  get logEndOffset(): number {
-    return this.#state.logEndOffset;
-  }
-
-  /** The offset that the next staged batch gets. */
-  get nextOffset(): number {
-    return this.#state.stagedEndOffset;
-  }
-
-  /** All records below are durable. */
-  get flushedOffset(): number {
-    return this.#state.flushedOffset;
-  }
-
-  /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */
-  get recoveryPoint(): number {
-    return this.#state.recoveryPoint;
-  }
-
-  get highWatermark(): number {
-    return this.#state.highWatermark;
-  }
-
-  /**
-   * The first offset of the oldest transaction that was not decided below the high watermark; otherwise the high
-   * watermark.
-   */
-  get lastStableOffset(): number {
-    return this.#state.lastStableOffset;
-  }
-
-  get latestEpoch(): number {
-    return this.#state.epochs.latestEpoch;
-  }
-
-  /** Why nothing can be appended any more; null if appends work. */
-  get failure(): LogFailure | null {
-    return this.#state.failure;
+    return new SealedSegments(this.state, () => this.#flusher.flushSealed());
   }
 
   /** Nothing is staged, in flight or waiting. */
   get isIdle(): boolean {
-    const { writes, flushes, cleaning } = this.#state;
+    const { writes, flushes, cleaning } = this.state;
     return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && cleaning === null;
   }
 
   get isExportable(): boolean {
-    return this.isIdle && this.#state.retention === null && this.#state.cleaningBars === 0;
-  }
-
-  get isBeingCleaned(): boolean {
-    return this.#state.cleaning !== null;
-  }
-
-  /** The bytes that this process has appended. */
-  get appendedBytes(): number {
-    return this.#state.appendedBytes;
+    return this.isIdle && this.state.retention === null && this.state.cleaningBars === 0;
   }
 
   /** See `exportLog`; `resumeLog` continues with the result. */
   export(closed: Finished): LogData {
-    return exportLog(this.#state, closed);
-  }
-
-  get hasOpenTransaction(): boolean {
-    return this.#state.producers.hasOpenTransaction;
-  }
-
-  /** The producers, for DescribeProducers and tests; not to be changed. */
-  get producers(): ProducerState {
-    return this.#state.producers;
-  }
-
-  get segmentCount(): number {
-    return this.#state.segments.length;
-  }
-
-  /** The size of all segments' `.log` files. */
-  get sizeBytes(): number {
-    let bytes = 0;
-    for (const segment of this.#state.segments) bytes += segment.sizeBytes;
-    return bytes;
+    return exportLog(this.state, closed);
   }
 
   /**
@@ -171,7 +75,7 @@ export class PartitionLog {
    * begins at its local start. True if the log start moved.
    */
   setConfig(config: LogConfig): boolean {
-    const state = this.#state;
+    const state = this.state;
     const { localLogStartOffset } = state;
     state.config = config;
     if (!config.cleanupCompact) state.cleaning?.stop();
@@ -182,7 +86,7 @@ export class PartitionLog {
 
   /** Set by the replica layer; it never falls except by truncation. */
   setHighWatermark(offset: number): void {
-    const state = this.#state;
+    const state = this.state;
     if (offset <= state.highWatermark) return;
     state.highWatermark = Math.min(offset, state.logEndOffset);
     state.producers.highWatermarkMoved(state.highWatermark);
@@ -194,7 +98,7 @@ export class PartitionLog {
    * has called back.
    */
   checkProducer(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion = 0): ProducerVerdict {
-    return this.#state.producers.check(bytes, at, origin, transactionVersion);
+    return this.state.producers.check(bytes, at, origin, transactionVersion);
   }
 
   /** Takes a validated batch, which already has its base offset and leader epoch, for the next write. */
@@ -230,17 +134,17 @@ export class PartitionLog {
 
   /** Retention and cleaning leave the log alone from `offset` on; DeleteRecords does not. */
   keepFrom(offset: number): void {
-    this.#state.keptOffset = offset;
+    this.state.keptOffset = offset;
   }
 
   /** Whether the directory had a checkpoint of delayed records when the log was opened. */
   get hadDelayFile(): boolean {
-    return this.#state.hadDelayFile;
+    return this.state.hadDelayFile;
   }
 
   /** Replaces that checkpoint, when all records that it speaks of are durable. */
   writeDelayFile(bytes: Uint8Array, done: Finished): void {
-    const state = this.#state;
+    const state = this.state;
     const write = (finish: Finished): void => {
       if (state.isClosed) finish(closedError(state.directory));
       else state.disk.replaceFile(state.path(delayFileName), bytes, finish);
@@ -249,8 +153,8 @@ export class PartitionLog {
   }
 
   removeDelayFile(done: Finished): void {
-    this.#state.hadDelayFile = false;
-    this.#state.disk.remove(this.#state.path(delayFileName), done);
+    this.state.hadDelayFile = false;
+    this.state.disk.remove(this.state.path(delayFileName), done);
   }
 
   /** Lends the located records, to be sent from their file; null if they must be read. */
@@ -259,7 +163,7 @@ export class PartitionLog {
     minOneBatch: boolean,
     done: (range: LentRange | null, nextOffset: number) => void,
   ): void {
-    lendRecords(this.#state, location, minOneBatch, done);
+    lendRecords(this.state, location, minOneBatch, done);
   }
 
   bytesBetween(offset: number, upToOffset: number): number {
@@ -276,49 +180,39 @@ export class PartitionLog {
     this.#flusher.flushForClose(done);
   }
 
-  /** End of the largest epoch at or below `epoch` (OffsetForLeaderEpoch). */
-  endOffsetFor(epoch: number): EpochEndOffset {
-    return this.#state.epochs.endOffsetFor(epoch, this.#state.logEndOffset);
-  }
-
-  /** Epoch of the record at `offset`, or -1. */
-  epochForOffset(offset: number): number {
-    return this.#state.epochs.epochForOffset(offset);
-  }
-
   /** A leader begins its term: its epoch counts from the end of the log, even before its first batch. */
   assignEpoch(epoch: number): void {
-    beginEpoch(this.#state, epoch, this.#state.stagedEndOffset);
+    beginEpoch(this.state, epoch, this.state.stagedEndOffset);
   }
 
   /** Puts the epochs of tiered records before those that were rebuilt from disk. */
   prependEpochs(earlier: readonly EpochStart[]): void {
-    this.#state.epochs.prepend(earlier);
-    this.#state.epochs.truncateFromStart(this.#state.logStartOffset);
+    this.state.epochs.prepend(earlier);
+    this.state.epochs.truncateFromStart(this.state.logStartOffset);
   }
 
   /** Undoes `assignEpoch` while the epoch has no batch, so that restored batches with older epochs can be staged. */
   withdrawEpoch(): void {
-    this.#state.epochs.truncateFromEnd(this.#state.stagedEndOffset);
+    this.state.epochs.truncateFromEnd(this.state.stagedEndOffset);
   }
 
   /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
-    whileGone(this.#state, (answer) => lookUpOffset(this.#state, timestampMs, answer), done);
+    whileGone(this.state, (answer) => lookUpOffset(this.state, timestampMs, answer), done);
   }
 
   timeAtOffset(offset: number, bound: number, done: LogDone<number>): void {
-    whileGone(this.#state, (answer) => timeAtOffset(this.#state, offset, bound, answer), done);
+    whileGone(this.state, (answer) => timeAtOffset(this.state, offset, bound, answer), done);
   }
 
   /** False if `abortedTransactions` will certainly find none. */
   get mayHaveAborts(): boolean {
-    return mayHaveAborts(this.#state);
+    return mayHaveAborts(this.state);
   }
 
   /** Aborted transactions that overlap [fetchOffset, upperBound), for read_committed readers. */
   abortedTransactions(fetchOffset: number, upperBound: number, done: LogDone<AbortedTransaction[]>): void {
-    whileGone(this.#state, (answer) => collectAborted(this.#state, fetchOffset, upperBound, answer), done);
+    whileGone(this.state, (answer) => collectAborted(this.state, fetchOffset, upperBound, answer), done);
   }
 
   /**
@@ -337,22 +231,17 @@ export class PartitionLog {
    * log start moved.
    */
   deleteRecordsBefore(offset: number): boolean {
-    return advanceLogStart(this.#state, offset);
+    return advanceLogStart(this.state, offset);
   }
 
   /** Deletes segments by time, by size and before the log start; their files are removed after file.delete.delay.ms. */
   applyRetention(nowMs: number, done: LogDone<number>): void {
-    retain(this.#state, nowMs, done, () => this.#flusher.flushSealed());
-  }
-
-  /** Records below this offset were compacted; for the cleaner's checkpoint. */
-  get cleanedOffset(): number {
-    return this.#state.cleanedOffset;
+    retain(this.state, nowMs, done, () => this.#flusher.flushSealed());
   }
 
   /** How dirty the log is, and how far it may be cleaned. */
   planCleaning(nowMs: number, done: LogDone<CleaningPlan>): void {
-    const state = this.#state;
+    const state = this.state;
     // Only durable segments can be cleaned, and after a recovery nothing else may ask for a flush.
     if (state.recoveryPoint < (state.activeSegment?.baseOffset ?? 0)) this.#flusher.flushSealed();
     state.flushes.run(() =>
@@ -370,7 +259,7 @@ export class PartitionLog {
     jobs: CleaningJobs,
     done: (report: CleaningReport) => void,
   ): void {
-    runCleaning(this.#state, plan, settings, jobs, done);
+    runCleaning(this.state, plan, settings, jobs, done);
   }
 
   /**
@@ -378,37 +267,37 @@ export class PartitionLog {
    * `applyRetention`.
    */
   get nextRetentionMs(): number {
-    return retentionDueMs(this.#state);
+    return retentionDueMs(this.state);
   }
 
   /** Forgets producers that were silent for producer.id.expiration.ms. Returns how many. */
   removeExpiredProducers(nowMs: number): number {
-    return this.#state.producers.removeExpired(nowMs, this.#state.config.producerIdExpirationMs);
+    return this.state.producers.removeExpired(nowMs, this.state.config.producerIdExpirationMs);
   }
 
   /** Whether flush.ms asks for a flush now. */
   isFlushDue(nowMs: number): boolean {
-    const state = this.#state;
+    const state = this.state;
     return state.flushedOffset < state.logEndOffset && nowMs - state.lastFlushMs >= state.config.flushMs;
   }
 
   /** Cuts the log so that `offset` is the next one. Nothing may be staged. */
   truncateTo(offset: number, done: Finished): void {
-    this.#exclusively((finish) => truncateLog(this.#state, offset, finish), done);
+    this.#exclusively((finish) => truncateLog(this.state, offset, finish), done);
   }
 
   /** Removes every record; the next one gets `offset`. Nothing may be staged. */
   truncateFully(offset: number, done: Finished): void {
-    this.#exclusively((finish) => truncateWholeLog(this.#state, offset, finish), done);
+    this.#exclusively((finish) => truncateWholeLog(this.state, offset, finish), done);
   }
 
   /** Removes every record and begins durably with the given epochs and producers. Nothing may be staged. */
   beginWith(beginning: LogBeginning, done: Finished): void {
-    this.#exclusively((finish) => beginLog(this.#state, beginning, finish), done);
+    this.#exclusively((finish) => beginLog(this.state, beginning, finish), done);
   }
 
   readBeginning(done: LogDone<LogBeginning>): void {
-    whileGone(this.#state, (answer) => readBeginning(this.#state, answer), done);
+    whileGone(this.state, (answer) => readBeginning(this.state, answer), done);
   }
 
   /**
@@ -416,7 +305,7 @@ export class PartitionLog {
    * afterwards. For a clean shutdown call `flush` first; a log that is closed because it is idle does not need that.
    */
   close(done: Finished): void {
-    this.#exclusively((finish) => closeLog(this.#state, finish), done);
+    this.#exclusively((finish) => closeLog(this.state, finish), done);
   }
 
   /**
@@ -427,7 +316,7 @@ export class PartitionLog {
     let name: string | null = null;
     this.#exclusively(
       (finish) =>
-        retireDirectory(this.#state, uuidHex, (error, renamed) => {
+        retireDirectory(this.state, uuidHex, (error, renamed) => {
           name = renamed;
           finish(error);
         }),
@@ -438,19 +327,19 @@ export class PartitionLog {
   /** Creates the directory, if it does not exist yet. */
   makeDirectory(done: Finished): void {
     this.#exclusively((finish) => {
-      if (this.#state.isDirectoryMade) finish(null);
-      else makePartitionDirectory(this.#state, finish);
+      if (this.state.isDirectoryMade) finish(null);
+      else makePartitionDirectory(this.state, finish);
     }, done);
   }
 
   /** Forbids cleanings until `allowCleaning`; a cleaning that is under way ends soon. */
   barCleaning(): void {
-    this.#state.cleaningBars++;
-    this.#state.cleaning?.stop();
+    this.state.cleaningBars++;
+    this.state.cleaning?.stop();
   }
 
   allowCleaning(): void {
-    this.#state.cleaningBars--;
+    this.state.cleaningBars--;
   }
 
   /**
@@ -459,7 +348,7 @@ export class PartitionLog {
    */
   takeOver(other: PartitionLog, done: Finished): void {
     this.#exclusively(
-      (finish) => takeOver(this.#state, other.#state, finish),
+      (finish) => takeOver(this.state, other.state, finish),
       (error) => {
         if (error === null) this.flush(done);
         else done(error);
@@ -469,17 +358,17 @@ export class PartitionLog {
 
   /** Takes over what changed in `other` while this log, which has taken over from it, was put in its place. */
   keepUpWith(other: PartitionLog): void {
-    keepUp(this.#state, other.#state);
+    keepUp(this.state, other.state);
   }
 
   /** Renames the log's directory; other operations wait meanwhile. */
   renameTo(directory: string, done: Finished): void {
-    this.#exclusively((finish) => renameDirectory(this.#state, directory, finish), done);
+    this.#exclusively((finish) => renameDirectory(this.state, directory, finish), done);
   }
 
   /** Runs a task while no write, flush or cleaning is in flight. */
   #exclusively(task: (finish: Finished) => void, done: Finished): void {
-    const state = this.#state;
+    const state = this.state;
     const { writes, flushes } = state;
     const run = () =>
       writes.run(() =>

@@ -1,0 +1,124 @@
+import type { EpochStart } from './epoch-checkpoint.ts';
+import type { EpochEndOffset } from './leader-epochs.ts';
+import type { LogFailure } from './log-error.ts';
+import type { LogState } from './log-state.ts';
+import type { ProducerState } from './producer-state.ts';
+
+/** What can be read of a log without the disk: its offsets, epochs, producers and size. `PartitionLog` adds the operations. */
+export class LogStatus {
+  protected readonly state: LogState;
+
+  constructor(state: LogState) {
+    this.state = state;
+  }
+
+  /** Path of the partition's directory in its log directory. */
+  get directory(): string {
+    return this.state.directory;
+  }
+
+  /** First offset that may be read, from disk or from the tier. */
+  get logStartOffset(): number {
+    return this.state.logStartOffset;
+  }
+
+  /** First offset that may be read from disk. Only a tiered log has offsets below it. */
+  get localLogStartOffset(): number {
+    return this.state.localLogStartOffset;
+  }
+
+  /** The last offset that is safely in the tier; -1 after the log was opened, until it is set. */
+  get highestTieredOffset(): number {
+    return this.state.highestTieredOffset;
+  }
+
+  /** Where each leader epoch begins, from the log start on. */
+  get epochs(): readonly EpochStart[] {
+    return this.state.epochs.entries();
+  }
+
+  /** The offset after the last written batch, up to which readers and followers see the log. */
+  get logEndOffset(): number {
+    return this.state.logEndOffset;
+  }
+
+  /** The offset that the next staged batch gets. */
+  get nextOffset(): number {
+    return this.state.stagedEndOffset;
+  }
+
+  /** All records below are durable. */
+  get flushedOffset(): number {
+    return this.state.flushedOffset;
+  }
+
+  /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */
+  get recoveryPoint(): number {
+    return this.state.recoveryPoint;
+  }
+
+  get highWatermark(): number {
+    return this.state.highWatermark;
+  }
+
+  /**
+   * The first offset of the oldest transaction that was not decided below the high watermark; otherwise the high
+   * watermark.
+   */
+  get lastStableOffset(): number {
+    return this.state.lastStableOffset;
+  }
+
+  get latestEpoch(): number {
+    return this.state.epochs.latestEpoch;
+  }
+
+  /** Why nothing can be appended any more; null if appends work. */
+  get failure(): LogFailure | null {
+    return this.state.failure;
+  }
+
+  get isBeingCleaned(): boolean {
+    return this.state.cleaning !== null;
+  }
+
+  /** The bytes that this process has appended. */
+  get appendedBytes(): number {
+    return this.state.appendedBytes;
+  }
+
+  get hasOpenTransaction(): boolean {
+    return this.state.producers.hasOpenTransaction;
+  }
+
+  /** The producers, for DescribeProducers and tests; not to be changed. */
+  get producers(): ProducerState {
+    return this.state.producers;
+  }
+
+  get segmentCount(): number {
+    return this.state.segments.length;
+  }
+
+  /** The size of all segments' `.log` files. */
+  get sizeBytes(): number {
+    let bytes = 0;
+    for (const segment of this.state.segments) bytes += segment.sizeBytes;
+    return bytes;
+  }
+
+  /** End of the largest epoch at or below `epoch` (OffsetForLeaderEpoch). */
+  endOffsetFor(epoch: number): EpochEndOffset {
+    return this.state.epochs.endOffsetFor(epoch, this.state.logEndOffset);
+  }
+
+  /** Epoch of the record at `offset`, or -1. */
+  epochForOffset(offset: number): number {
+    return this.state.epochs.epochForOffset(offset);
+  }
+
+  /** Records below this offset were compacted; for the cleaner's checkpoint. */
+  get cleanedOffset(): number {
+    return this.state.cleanedOffset;
+  }
+}

@@ -1,5 +1,5 @@
 import type { PartitionRow } from '../base/brands.ts';
-import { transactionLimits as limits } from '../base/limits.ts';
+import { transactionLimits as limits } from '../base/coordinator-limits.ts';
 import type { Participant } from './take-part.ts';
 
 /** A partition to which a producer writes in a transaction. */

@@ -1,5 +1,5 @@
+import { groupLimits } from '../base/coordinator-limits.ts';
 import { countdown } from '../base/countdown.ts';
-import { groupLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
 import type { GroupCall, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
 import { partitionOfGroup } from '../protocol/group-partition.ts';

@@ -1,4 +1,4 @@
-import { groupLimits } from '../base/limits.ts';
+import { groupLimits } from '../base/coordinator-limits.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup, GroupDecision } from './batched-group.ts';

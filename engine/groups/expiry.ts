@@ -1,5 +1,5 @@
 import { zeroUuid } from '../base/brands.ts';
-import { groupLimits } from '../base/limits.ts';
+import { groupLimits } from '../base/coordinator-limits.ts';
 import type { DeletedTopic } from '../metadata/delta.ts';
 import { deleteGroup } from './administration.ts';
 import { ClassicGroup } from './classic-group.ts';

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
+import { groupLimits } from '../base/coordinator-limits.ts';
 import { Deadline, Deadlines } from '../base/deadlines.ts';
-import { groupLimits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { MachineProducer, Moment, TopicMachine, Waiter } from '../base/topic-machine.ts';
 import type { DeletedTopic } from '../metadata/delta.ts';

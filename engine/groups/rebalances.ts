@@ -1,4 +1,4 @@
-import { groupLimits } from '../base/limits.ts';
+import { groupLimits } from '../base/coordinator-limits.ts';
 import type { NamedMembers, PastRebalance } from '../protocol/group-calls.ts';
 
 /** Members that a rebalance names as `CLIENT ID-UUID`, because ids of the consumer protocol are only random. */

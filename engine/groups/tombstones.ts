@@ -1,5 +1,5 @@
+import { groupLimits } from '../base/coordinator-limits.ts';
 import { countdown } from '../base/countdown.ts';
-import { groupLimits } from '../base/limits.ts';
 import type { GroupRecord } from './group-records.ts';
 import type { WrittenOffset } from './offset-store.ts';
 import type { AppendOutcome, GroupContext } from './types.ts';

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
+import { transactionLimits as limits } from '../base/coordinator-limits.ts';
 import { Deadline, Deadlines } from '../base/deadlines.ts';
-import { transactionLimits as limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { MachineEffect, Moment, TopicMachine, Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';

@@ -1,4 +1,4 @@
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { JoinGroupRequest } from '../../protocol/generated/join-group-request.js';

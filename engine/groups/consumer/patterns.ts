@@ -1,5 +1,5 @@
 /** Subscriptions by regular expression: when a group's expressions are resolved, and the error for invalid ones. */
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 
 export interface PatternNeeds {
   /** How many different expressions the members have, including the one in this heartbeat. */

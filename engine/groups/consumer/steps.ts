@@ -1,5 +1,5 @@
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import type { Deadline } from '../../base/deadlines.ts';
-import { groupLimits } from '../../base/limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { cancelTimers, decide } from '../decisions.ts';
 import { secondsText } from '../rebalances.ts';

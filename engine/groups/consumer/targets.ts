@@ -1,4 +1,4 @@
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import type { GroupContext } from '../types.ts';
 import { assignPartitions } from './assign/assignors.ts';
 import type { AssignedMember, AssignedPartitions, AssignmentTask, TopicFacts } from './assign/types.ts';

@@ -1,6 +1,6 @@
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import { Deadline, Deadlines } from '../../base/deadlines.ts';
 import { Fifo } from '../../base/fifo.ts';
-import { groupLimits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { MachineEffect, Moment, TopicMachine, Waiter } from '../../base/topic-machine.ts';
 import { appendErrorOf } from '../../protocol/append-errors.ts';

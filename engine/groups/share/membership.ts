@@ -1,4 +1,4 @@
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import { nameOf } from '../consumer/member.ts';
 import { metadataHash } from '../consumer/metadata-hash.ts';
 import { cancelTimers, decide } from '../decisions.ts';

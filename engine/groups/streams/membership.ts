@@ -1,5 +1,5 @@
 /** Which member sends a heartbeat, and what it says about itself. */
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type {
   StreamsGroupHeartbeatRequest as Request,

@@ -1,5 +1,5 @@
 /** How members end: they leave, send no heartbeat, or do not give tasks up in time. */
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import { nameOf, restartingEpoch } from '../consumer/member.ts';
 import { cancelTimers, decide } from '../decisions.ts';
 import { type Cause, secondsText } from '../rebalances.ts';

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import { groupLimits } from '../../base/limits.ts';
+import { groupLimits } from '../../base/coordinator-limits.ts';
 import { mayAssign } from '../consumer/targets.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType } from '../lookup.ts';

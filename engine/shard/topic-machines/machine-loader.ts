@@ -6,7 +6,8 @@ import {
   CompressionError,
   compressionCodec,
 } from '../../base/codec.ts';
-import { batchLimits, topicMachineLimits as limits } from '../../base/limits.ts';
+import { topicMachineLimits as limits } from '../../base/coordinator-limits.ts';
+import { batchLimits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TopicMachine } from '../../base/topic-machine.ts';
 import { LogError } from '../../log/log-error.ts';

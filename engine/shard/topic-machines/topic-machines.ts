@@ -1,7 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Checksum, Compression } from '../../base/codec.ts';
-import { topicMachineLimits as limits } from '../../base/limits.ts';
+import { topicMachineLimits as limits } from '../../base/coordinator-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TopicMachine } from '../../base/topic-machine.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';

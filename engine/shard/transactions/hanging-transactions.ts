@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { transactionLimits as limits } from '../../base/limits.ts';
+import { transactionLimits as limits } from '../../base/coordinator-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { MarkerItem } from '../../broker/transaction-questions.ts';
 import type { ProducerKey } from '../../log/producer-key.ts';

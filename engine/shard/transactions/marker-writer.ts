@@ -1,6 +1,6 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
-import { transactionLimits } from '../../base/limits.ts';
+import { transactionLimits } from '../../base/coordinator-limits.ts';
 import type { MarkerItem, MarkerQuestion } from '../../broker/transaction-questions.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';

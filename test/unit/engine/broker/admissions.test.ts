@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionLimits as limits } from '../../../../engine/base/limits.ts';
+import { transactionLimits as limits } from '../../../../engine/base/coordinator-limits.ts';
 import { Admissions } from '../../../../engine/broker/admissions.ts';
 
 const participant = { transactionalId: 'orders', producerId: 7n, epoch: 3, adds: true };

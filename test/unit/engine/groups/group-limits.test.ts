@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
-import { groupLimits } from '#engine/base/limits.ts';
+import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import type { GroupCall } from '#engine/protocol/group-calls.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { calls, GroupStory } from './group-story.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupLimits } from '#engine/base/limits.ts';
+import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import { type Rebalance, Rebalances } from '#engine/groups/rebalances.ts';
 
 function rebalanceOf(groupId: string, more: Partial<Rebalance> = {}): Rebalance {

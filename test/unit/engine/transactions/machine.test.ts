@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionLimits } from '../../../../engine/base/limits.ts';
+import { transactionLimits } from '../../../../engine/base/coordinator-limits.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import type { ProducerReply } from '../../../../engine/protocol/transaction-calls.ts';
 import { assertFollows, type Transaction } from '../../../../engine/transactions/transaction.ts';

@@ -1,7 +1,8 @@
 /** What every API of groups says in each of its versions when the group can't be asked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupLimits, messageLimits } from '#engine/base/limits.ts';
+import { groupLimits } from '#engine/base/coordinator-limits.ts';
+import { messageLimits } from '#engine/base/limits.ts';
 import type { GroupAnswer, GroupQuestion } from '#engine/broker/group-questions.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';

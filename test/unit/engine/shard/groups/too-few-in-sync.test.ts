@@ -1,7 +1,7 @@
 /** Groups whose partition is led by a node whose other replicas are away: the high watermark stays below what the log has. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { topicMachineLimits } from '#engine/base/limits.ts';
+import { topicMachineLimits } from '#engine/base/coordinator-limits.ts';
 import { encodeGroupRecord } from '#engine/groups/group-records.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { topicMachineLimits } from '#engine/base/limits.ts';
+import { topicMachineLimits } from '#engine/base/coordinator-limits.ts';
 import { completed } from '#engine/base/promised.ts';
 import { LogError } from '#engine/log/log-error.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

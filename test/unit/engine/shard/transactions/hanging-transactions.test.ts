@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionLimits } from '#engine/base/limits.ts';
+import { transactionLimits } from '#engine/base/coordinator-limits.ts';
 import { completed } from '#engine/base/promised.ts';
 import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';

@@ -6,8 +6,8 @@ import type { Measured, Round } from './report.ts';
 import type { TargetName } from './target.ts';
 
 /** The system itself uses fewer cores than this. */
-const mostOtherCores = 0.1;
-const mostStolen = 0.05;
+const maxOtherCores = 0.1;
+const maxStolen = 0.05;
 /** The largest accepted ratio of the upper quartile to the lower one. */
 const widestSpread = 1.5;
 /** A side stalls in a round whose first figure is so many times worse than the median of its rounds. */
@@ -69,8 +69,8 @@ export function watchMachine(): () => string[] {
     const cores = (after.others - before.others) / ticksPerSecond() / ((after.atMs - before.atMs) / 1000);
     const stolen = (after.stolen - before.stolen) / Math.max(1, after.all - before.all);
     return [
-      ...(cores > mostOtherCores ? [`other programs used ${show(cores)} cores`] : []),
-      ...(stolen > mostStolen ? [`the host gave ${show(stolen * 100)} % of the time to other machines`] : []),
+      ...(cores > maxOtherCores ? [`other programs used ${show(cores)} cores`] : []),
+      ...(stolen > maxStolen ? [`the host gave ${show(stolen * 100)} % of the time to other machines`] : []),
     ];
   };
 }

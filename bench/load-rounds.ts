@@ -18,9 +18,9 @@ import type { Target } from './target.ts';
 
 const fetchedPartitionBytes = 1024 * 1024;
 /** With more partitions than this, the brokers would keep more than fits into the machine's memory. */
-const mostWithUsedPages = 100;
+const maxWithUsedPages = 100;
 /** The topic is filled with so many full answers, spread over its partitions. */
-const filledAnswers = 288;
+const filledResponses = 288;
 
 export async function loadRounds(
   brokers: readonly Broker[],
@@ -81,8 +81,8 @@ async function sinkRound(load: Load, batch: Batch, options: Options): Promise<Ro
 }
 
 function batchesOf(load: Load, batch: Batch): number {
-  const answers = Math.max(4, Math.floor(filledAnswers / load.partitions));
-  return answers * Math.max(1, Math.floor(fetchedPartitionBytes / batch.bytes.length));
+  const responses = Math.max(4, Math.floor(filledResponses / load.partitions));
+  return responses * Math.max(1, Math.floor(fetchedPartitionBytes / batch.bytes.length));
 }
 
 function framesOf(load: Load, batch: Batch, topic: Topic): Promise<FrameSet> {
@@ -94,7 +94,7 @@ function framesOf(load: Load, batch: Batch, topic: Topic): Promise<FrameSet> {
 
 function run(target: Target, frames: FrameSet, load: Load, options: Options): Promise<Round> {
   // A load that needs no more memory is limited by time alone; a load at a fixed rate ends by itself.
-  const isKept = options.freshPages || load.partitions > mostWithUsedPages;
+  const isKept = options.freshPages || load.partitions > maxWithUsedPages;
   const isEndless = load.isFetch || !isKept || load.rate > 0 || !Number.isFinite(options.maxGb);
   return runClient(target, frames, {
     connections: load.connections,

@@ -46,7 +46,7 @@ export interface RunResult extends Measured {
 
 type Summary = Partial<Record<TargetName, Record<string, Spread>>>;
 
-function summarise(run: RunResult): Summary {
+function summarize(run: RunResult): Summary {
   const summary: Summary = {};
   for (const [target, rounds] of Map.groupBy(run.rounds, (round) => round.target)) {
     const names = Object.keys(rounds[0].figures);
@@ -59,7 +59,7 @@ function summarise(run: RunResult): Summary {
 
 /** The run's line for machines. `suite` is when the whole of it began: all its lines have the same. */
 export function lineOf(run: RunResult, options: Options, suite: string): object {
-  const summary = summarise(run);
+  const summary = summarize(run);
   const ratios: Record<string, object> = {};
   for (const other of ['peer', 'sink'] as const) {
     const common = Object.keys(summary.ours ?? {}).filter((name) => summary[other]?.[name] !== undefined);
@@ -92,7 +92,7 @@ export function record(line: object, results: string): void {
 }
 
 export function tableOf(run: RunResult): string {
-  const summary = summarise(run);
+  const summary = summarize(run);
   const names = [...new Set(Object.values(summary).flatMap((figures) => Object.keys(figures)))];
   const { ours: oursCold, peer: peerCold } = run.warmth ?? {};
   const hasCold = (oursCold ?? peerCold) !== undefined;

@@ -56,21 +56,21 @@ export async function warmUp<T extends Measurable>(
   measure: Measure<T>,
   nowMs: () => number = () => performance.now(),
 ): Promise<Partial<Record<TargetName, Warmth>>> {
-  const courses = all.map((one) => ({ one, seconds: 0, turns: [] as Figures[] }));
-  const needsMore = ({ seconds, turns }: (typeof courses)[number]): boolean => {
+  const scenarios = all.map((one) => ({ one, seconds: 0, turns: [] as Figures[] }));
+  const needsMore = ({ seconds, turns }: (typeof scenarios)[number]): boolean => {
     if (turns.length < firstRounds || seconds < warmSeconds) return true;
     return !isSteady(turns) && seconds < longestWarmUp * warmSeconds;
   };
-  for (let passed = 0; courses.some(needsMore); passed++) {
-    for (const course of inTurn(courses, passed).filter(needsMore)) {
-      progress.round(course.one.name, -1, rounds);
+  for (let passed = 0; scenarios.some(needsMore); passed++) {
+    for (const timeline of inTurn(scenarios, passed).filter(needsMore)) {
+      progress.round(timeline.one.name, -1, rounds);
       const startedMs = nowMs();
-      course.turns.push(await measure(course.one, -1 - passed));
-      course.seconds += (nowMs() - startedMs) / 1000;
+      timeline.turns.push(await measure(timeline.one, -1 - passed));
+      timeline.seconds += (nowMs() - startedMs) / 1000;
     }
   }
   if (warmSeconds === 0) return {};
-  return Object.fromEntries(courses.map(({ one, seconds, turns }) => [one.name, warmthOf(turns, seconds)]));
+  return Object.fromEntries(scenarios.map(({ one, seconds, turns }) => [one.name, warmthOf(turns, seconds)]));
 }
 
 /** `turns`: the rounds that warmed a broker. */

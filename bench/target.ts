@@ -42,7 +42,7 @@ export async function launch(options: Launch): Promise<Target> {
   endWithUs(child, options.directory);
   if (child.pid !== undefined) options.spawned?.(child.pid);
   const output = collect(child);
-  await untilAnswered(child, options.port, output);
+  await untilResponse(child, options.port, output);
   const startMs = performance.now() - startedAt;
   return target(options, child, output, startMs);
 }
@@ -77,20 +77,20 @@ export function collect(child: ChildProcess): () => string {
 }
 
 /** Asks ApiVersions (version 0: every broker knows it) every few milliseconds until there is an answer. */
-async function untilAnswered(child: ChildProcess, port: number, output: () => string): Promise<void> {
+async function untilResponse(child: ChildProcess, port: number, output: () => string): Promise<void> {
   const giveUpAt = performance.now() + startTimeoutMs;
   while (performance.now() < giveUpAt) {
     if (child.exitCode !== null || child.signalCode !== null) {
       throw new Error(`the broker ended with status ${child.exitCode}:\n${output().slice(-4000)}`);
     }
-    if (await answers(port)) return;
+    if (await respondsTo(port)) return;
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
   child.kill('SIGKILL');
   throw new Error(`no answer on port ${port} within ${startTimeoutMs} ms:\n${output().slice(-4000)}`);
 }
 
-async function answers(port: number): Promise<boolean> {
+async function respondsTo(port: number): Promise<boolean> {
   let client: WireClient | undefined;
   try {
     client = await WireClient.connect(port);

@@ -10,10 +10,10 @@ import { refuseError } from './errors.ts';
 export async function allRules(client: Client): Promise<RuleContent[] | null> {
   const all = { resourceTypeFilter: aclAny, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
   const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
-  const answer = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
-  if (answer.errorCode === errorCode.SECURITY_DISABLED) return null;
-  refuseError(answer.errorCode, 'permissions', answer.errorMessage);
-  return answer.resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })));
+  const response = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
+  if (response.errorCode === errorCode.SECURITY_DISABLED) return null;
+  refuseError(response.errorCode, 'permissions', response.errorMessage);
+  return response.resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })));
 }
 
 /** Throws KafkaError. */

@@ -8,7 +8,7 @@ import type { KnownCluster, KnownTopic, TopicPartition } from './cluster.ts';
 import { type DeletedRecords, deleteRecords, type PartitionOffset } from './delete-records.ts';
 import { type DescribedProducers, describeProducers, describeProducersOn } from './describe-producers.ts';
 import { KafkaError, refuseError } from './errors.ts';
-import { type FoundOffset, type IsolationLevel, listOffsets, type OffsetQuestion } from './list-offsets.ts';
+import { type FoundOffset, type IsolationLevel, listOffsets, type OffsetRequest } from './list-offsets.ts';
 
 export interface NewTopic {
   readonly name: string;
@@ -35,8 +35,8 @@ export class Admin {
     const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
     const topics = [{ name, numPartitions: partitions, replicationFactor, configs: settings }];
     const request = { topics, timeoutMs: requestWaitMs };
-    const answer = await this.client.call(apiKey.CreateTopics, request, { controller: true });
-    for (const each of answer.topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+    const response = await this.client.call(apiKey.CreateTopics, request, { controller: true });
+    for (const each of response.topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
   }
 
   /** Throws KafkaError. */
@@ -81,19 +81,16 @@ export class Admin {
   }
 
   /** Offsets of places in partitions, in the order of the questions. Throws KafkaError. */
-  offsets(
-    questions: readonly OffsetQuestion[],
-    isolation: IsolationLevel = 'read_uncommitted',
-  ): Promise<FoundOffset[]> {
-    return allOrError(listOffsets(this.cluster, questions, isolation, true));
+  offsets(requests: readonly OffsetRequest[], isolation: IsolationLevel = 'read_uncommitted'): Promise<FoundOffset[]> {
+    return allOrError(listOffsets(this.cluster, requests, isolation, true));
   }
 
   /** As `offsets`; a partition without an answer has its error instead. */
   tryOffsets(
-    questions: readonly OffsetQuestion[],
+    requests: readonly OffsetRequest[],
     isolation: IsolationLevel = 'read_uncommitted',
   ): Promise<Outcome<FoundOffset>[]> {
-    return listOffsets(this.cluster, questions, isolation, false);
+    return listOffsets(this.cluster, requests, isolation, false);
   }
 
   /** Deletes records before the offsets that are given. Throws KafkaError. */
@@ -115,15 +112,15 @@ export class Admin {
   /** Groups of all coordinators. */
   async groups(): Promise<ListedGroup[]> {
     const nodes = await this.cluster.readNodes();
-    const answers = await Promise.all(nodes.map((node) => this.client.call(apiKey.ListGroups, {}, { node })));
-    for (const answer of answers) refuseError(answer.errorCode, 'ListGroups');
-    return answers.flatMap(({ groups }) => groups);
+    const responses = await Promise.all(nodes.map((node) => this.client.call(apiKey.ListGroups, {}, { node })));
+    for (const response of responses) refuseError(response.errorCode, 'ListGroups');
+    return responses.flatMap(({ groups }) => groups);
   }
 
   /** Throws KafkaError. */
   async group(group: string): Promise<DescribedGroup> {
-    const answer = await this.client.call(apiKey.DescribeGroups, { groups: [group] }, { coordinatorOf: { group } });
-    const [found] = answer.groups;
+    const response = await this.client.call(apiKey.DescribeGroups, { groups: [group] }, { coordinatorOf: { group } });
+    const [found] = response.groups;
     if (found === undefined) throw new KafkaError(errorCode.GROUP_ID_NOT_FOUND, `group ${group}`);
     refuseError(found.errorCode, `group ${group}`, found.errorMessage);
     return found;

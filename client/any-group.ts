@@ -38,9 +38,9 @@ function isOtherType(error: unknown): boolean {
   return error.code === errorCode.GROUP_ID_NOT_FOUND || error.code === errorCode.UNSUPPORTED_VERSION;
 }
 
-async function orNull<T>(answer: Promise<T>): Promise<T | null> {
+async function orNull<T>(response: Promise<T>): Promise<T | null> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (isOtherType(error)) return null;
     throw error;

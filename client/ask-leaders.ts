@@ -1,16 +1,20 @@
 import type { Attempts } from './attempts.ts';
 import type { KnownBroker } from './broker.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 
-export interface PartitionAnswer extends TopicPartition {
+export interface PartitionResult extends TopicPartition {
   readonly errorCode: number;
 }
 
 /** What a broker says of a partition, or why there is no such answer. */
-export type Outcome<Answer> = Answer | KafkaError | NoAnswer;
+export type Outcome<Response> = Response | KafkaError | NoResponse;
 
-type Ask<Item, Answer> = (leader: KnownBroker, items: readonly Item[], timeoutMs: number) => Promise<readonly Answer[]>;
+type Ask<Item, Response> = (
+  leader: KnownBroker,
+  items: readonly Item[],
+  timeoutMs: number,
+) => Promise<readonly Response[]>;
 
 export function partitionName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
@@ -21,12 +25,12 @@ export function byTopic<Item extends TopicPartition>(items: readonly Item[]): Ma
   return Map.groupBy(items, ({ topic }) => topic);
 }
 
-export function isError(outcome: unknown): outcome is KafkaError | NoAnswer {
-  return outcome instanceof KafkaError || outcome instanceof NoAnswer;
+export function isError(outcome: unknown): outcome is KafkaError | NoResponse {
+  return outcome instanceof KafkaError || outcome instanceof NoResponse;
 }
 
 /** Answers all, or throws the first error. */
-export async function allOrError<Answer>(outcomes: Promise<readonly Outcome<Answer>[]>): Promise<Answer[]> {
+export async function allOrError<Response>(outcomes: Promise<readonly Outcome<Response>[]>): Promise<Response[]> {
   return (await outcomes).map((outcome) => {
     if (isError(outcome)) throw outcome;
     return outcome;
@@ -39,13 +43,13 @@ export async function allOrError<Answer>(outcomes: Promise<readonly Outcome<Answ
  *
  * @param endsWithError whether the first error that does not pass is thrown; otherwise the others are seen to first.
  */
-export async function askLeaders<Item extends TopicPartition, Answer extends PartitionAnswer>(
+export async function askLeaders<Item extends TopicPartition, Response extends PartitionResult>(
   cluster: KnownCluster,
   items: readonly Item[],
-  ask: Ask<Item, Answer>,
+  ask: Ask<Item, Response>,
   endsWithError: boolean,
-): Promise<Outcome<Answer>[]> {
-  const outcomes = new Map<string, Outcome<Answer>>();
+): Promise<Outcome<Response>[]> {
+  const outcomes = new Map<string, Outcome<Response>>();
   const attempts = cluster.attempts();
   let left = items;
   while (left.length > 0) {
@@ -62,13 +66,13 @@ export async function askLeaders<Item extends TopicPartition, Answer extends Par
   return items.map((item) => outcomes.get(partitionName(item))!);
 }
 
-async function askOnce<Item extends TopicPartition, Answer extends PartitionAnswer>(
+async function askOnce<Item extends TopicPartition, Response extends PartitionResult>(
   cluster: KnownCluster,
   items: readonly Item[],
-  ask: Ask<Item, Answer>,
+  ask: Ask<Item, Response>,
   attempts: Attempts,
-): Promise<Map<string, Outcome<Answer>>> {
-  const outcomes = new Map<string, Outcome<Answer>>();
+): Promise<Map<string, Outcome<Response>>> {
+  const outcomes = new Map<string, Outcome<Response>>();
   const byLeader = new Map<number, Item[]>();
   const fail = (failed: readonly Item[], error: unknown): void => {
     if (!isError(error)) throw error;
@@ -83,11 +87,11 @@ async function askOnce<Item extends TopicPartition, Answer extends PartitionAnsw
   const asked = [...byLeader].map(async ([node, own]) => {
     try {
       const broker = await cluster.connections.to(await cluster.addressOf(node));
-      fail(own, new NoAnswer('malformed', `${broker.connection.peer} did not say anything about the partition`));
-      for (const answer of await ask(broker, own, attempts.requestTimeoutMs)) {
-        const name = partitionName(answer);
-        const { errorCode } = answer;
-        outcomes.set(name, errorCode === 0 ? answer : new KafkaError(errorCode, `partition ${name}`));
+      fail(own, new NoResponse('malformed', `${broker.connection.peer} did not say anything about the partition`));
+      for (const response of await ask(broker, own, attempts.requestTimeoutMs)) {
+        const name = partitionName(response);
+        const { errorCode } = response;
+        outcomes.set(name, errorCode === 0 ? response : new KafkaError(errorCode, `partition ${name}`));
       }
     } catch (error) {
       fail(own, error);

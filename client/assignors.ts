@@ -31,10 +31,10 @@ function range(subscribers: readonly Subscriber[], counts: PartitionCounts): Par
   const assignment = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));
   for (const [topic, count] of counts) {
     const subscribed = members.filter(({ topics }) => topics.includes(topic));
-    const [least, longer] = [Math.floor(count / subscribed.length), count % subscribed.length];
+    const [min, longer] = [Math.floor(count / subscribed.length), count % subscribed.length];
     let partition = 0;
     for (const [index, { memberId }] of subscribed.entries()) {
-      const end = partition + least + (index < longer ? 1 : 0);
+      const end = partition + min + (index < longer ? 1 : 0);
       for (; partition < end; partition++) assignment.get(memberId)!.push({ topic, partition });
     }
   }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
 
 /** A fifth more or less, so that many clients do not come back at the same moment. */
@@ -37,7 +37,7 @@ export class Attempts {
     return Math.max(1, Math.min(this.leftMs, this.settings.requestTimeoutMs));
   }
 
-  /** Waits before another attempt. False: there is no time for one. Throws NoAnswer (`closed`) once the client is closed. */
+  /** Waits before another attempt. False: there is no time for one. Throws NoResponse (`closed`) once the client is closed. */
   async another(): Promise<boolean> {
     const { retryBackoffMs, retryBackoffMaxMs } = this.settings;
     const plainMs = Math.min(retryBackoffMaxMs, retryBackoffMs * 2 ** Math.min(this.failures++, 20));
@@ -64,17 +64,17 @@ export class Attempts {
   }
 }
 
-/** Throws NoAnswer (`closed`) once the client is closed. */
+/** Throws NoResponse (`closed`) once the client is closed. */
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
   try {
     await sleep(ms, undefined, { signal });
   } catch (cause) {
-    throw new NoAnswer('closed', 'the client was closed', { cause });
+    throw new NoResponse('closed', 'the client was closed', { cause });
   }
 }
 
 function isWorthAnother(error: unknown, isRepeatable: boolean): boolean {
   if (error instanceof KafkaError) return error.isRetriable;
-  if (!(error instanceof NoAnswer)) return false;
+  if (!(error instanceof NoResponse)) return false;
   return error.reason === 'unreachable' || (isRepeatable && error.isCutOff);
 }

@@ -12,7 +12,7 @@ import { Writer } from '../engine/protocol/writer.ts';
 import type { Address } from './addresses.ts';
 import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts';
 import { ClientConnection, type ConnectionOptions } from './connection.ts';
-import { KafkaError, NoAnswer, refuseError } from './errors.ts';
+import { KafkaError, NoResponse, refuseError } from './errors.ts';
 
 interface VersionRange {
   readonly minVersion: number;
@@ -35,14 +35,14 @@ export class KnownBroker {
     this.served = served;
   }
 
-  /** Throws NoAnswer or KafkaError. */
+  /** Throws NoResponse or KafkaError. */
   static async connect(address: Address, options: ConnectionOptions): Promise<KnownBroker> {
     const connection = await ClientConnection.open(address, options);
     try {
-      const { logIn, forwardedAddress = emptyBytes } = options;
+      const { authenticate, forwardedAddress = emptyBytes } = options;
       // The broker must know the address before a login fails.
       const early = forwardedAddress.length > 0 ? await askVersions(connection, forwardedAddress) : undefined;
-      if (logIn !== undefined) await connection.logIn(logIn);
+      if (authenticate !== undefined) await connection.authenticate(authenticate);
       const { apiKeys } = early ?? (await askVersions(connection));
       return new KnownBroker(connection, new Map(apiKeys.map((range) => [range.apiKey, range])));
     } catch (error) {
@@ -66,7 +66,7 @@ export class KnownBroker {
     throw new KafkaError(errorCode.UNSUPPORTED_VERSION, apiName(apiKey), `${this.connection.peer} ${serves}, ${text}`);
   }
 
-  /** Sends a request in the newest version that both sides know. Throws NoAnswer or KafkaError (UNSUPPORTED_VERSION). */
+  /** Sends a request in the newest version that both sides know. Throws NoResponse or KafkaError (UNSUPPORTED_VERSION). */
   async call<Key extends ApiKey>(
     apiKey: Key,
     request: RequestOf<Key>,
@@ -85,9 +85,9 @@ async function askVersions(connection: ClientConnection, forwardedAddress?: Uint
   return accepted(connection, await askVersionsIn(connection, Math.min(known, newest), forwardedAddress));
 }
 
-function accepted(connection: ClientConnection, answer: ApiVersionsResponse): ApiVersionsResponse {
-  refuseError(answer.errorCode, `${connection.peer}, ApiVersions`);
-  return answer;
+function accepted(connection: ClientConnection, response: ApiVersionsResponse): ApiVersionsResponse {
+  refuseError(response.errorCode, `${connection.peer}, ApiVersions`);
+  return response;
 }
 
 async function askVersionsIn(
@@ -99,10 +99,10 @@ async function askVersionsIn(
   const software = { clientSoftwareName: 'millrace', clientSoftwareVersion: manifest.version };
   encodeApiVersionsRequest(writer, version >= 3 ? { ...software, forwardedAddress } : {}, version);
   const body = await connection.exchange(keys.ApiVersions, version, writer.toBytes());
-  const isRefusal = body.length >= 2 && (body[0]! << 8) + body[1]! === errorCode.UNSUPPORTED_VERSION;
+  const isRejection = body.length >= 2 && (body[0]! << 8) + body[1]! === errorCode.UNSUPPORTED_VERSION;
   try {
-    return decodeApiVersionsResponse(new Reader(body), isRefusal ? 0 : version);
+    return decodeApiVersionsResponse(new Reader(body), isRejection ? 0 : version);
   } catch (cause) {
-    throw new NoAnswer('malformed', `${connection.peer} does not answer as a Kafka broker does`, { cause });
+    throw new NoResponse('malformed', `${connection.peer} does not answer as a Kafka broker does`, { cause });
   }
 }

@@ -48,7 +48,7 @@ const misdirected: Readonly<Record<keyof Target, ReadonlySet<number>>> = {
   controller: new Set([errorCode.NOT_CONTROLLER, errorCode.NOT_LEADER_OR_FOLLOWER]),
 };
 
-/** Connects to one of the nodes that are named. Throws NoAnswer where none answers. */
+/** Connects to one of the nodes that are named. Throws NoResponse where none answers. */
 export function connect(settings: ConnectSettings): Promise<Client> {
   return Client.connect(settings);
 }
@@ -78,7 +78,7 @@ export class Client implements AsyncDisposable {
   /**
    * Sends a request in the newest version that both sides know, and answers what it is answered: the error codes within
    * are for the caller to look at. Only those that say that another node is meant, or that this one is not ready, lead to
-   * another attempt. Throws NoAnswer where no node answers, KafkaError where it is not known whom to ask.
+   * another attempt. Throws NoResponse where no node answers, KafkaError where it is not known whom to ask.
    */
   async call<Key extends ApiKey>(
     apiKey: Key,
@@ -91,10 +91,10 @@ export class Client implements AsyncDisposable {
       try {
         const broker = await this.find(options);
         const timeoutMs = attempts.requestTimeoutMs;
-        const answer = await broker.call(apiKey, request, { newestVersion, timeoutMs });
-        if (!isMisdirected(options, answer)) return answer;
+        const response = await broker.call(apiKey, request, { newestVersion, timeoutMs });
+        if (!isMisdirected(options, response)) return response;
         this.forget(options);
-        if (!(await attempts.another())) return answer;
+        if (!(await attempts.another())) return response;
       } catch (error) {
         this.forget(options);
         await attempts.anotherAfter(error, isRepeatable);
@@ -143,16 +143,17 @@ function coordinated(of: NonNullable<Target['coordinatorOf']>): ['group' | 'tran
   return 'group' in of ? ['group', of.group] : ['transaction', of.transaction];
 }
 
-function isMisdirected(target: Target, answer: object): boolean {
+function isMisdirected(target: Target, response: object): boolean {
   const kinds = Object.keys(misdirected) as (keyof Target)[];
-  return kinds.some((kind) => target[kind] !== undefined && refusedWith(answer, misdirected[kind]));
+  return kinds.some((kind) => target[kind] !== undefined && refusedWith(response, misdirected[kind]));
 }
 
 /** Whether an answer has one of the error codes anywhere within. */
-function refusedWith(answer: unknown, codes: ReadonlySet<number>): boolean {
-  if (codes.size === 0 || typeof answer !== 'object' || answer === null || answer instanceof Uint8Array) return false;
-  if (Array.isArray(answer)) return answer.some((each) => refusedWith(each, codes));
-  return Object.entries(answer).some(([name, value]) =>
+function refusedWith(response: unknown, codes: ReadonlySet<number>): boolean {
+  if (codes.size === 0 || typeof response !== 'object' || response === null || response instanceof Uint8Array)
+    return false;
+  if (Array.isArray(response)) return response.some((each) => refusedWith(each, codes));
+  return Object.entries(response).some(([name, value]) =>
     name === 'errorCode' ? codes.has(value as number) : refusedWith(value, codes),
   );
 }

@@ -61,7 +61,7 @@ export class KnownCluster implements AsyncDisposable {
   readonly isOfControllers: boolean;
   private readonly bootstrap: readonly Address[];
   private readonly tls: (() => Promise<TlsClient>) | undefined;
-  private readonly logIn: SaslClients | undefined;
+  private readonly authenticate: SaslClients | undefined;
   private readonly abort = new AbortController();
   private readonly nodes = new Map<number, Address>();
   private readonly topics = new Map<string, CachedTopic>();
@@ -71,14 +71,14 @@ export class KnownCluster implements AsyncDisposable {
   private turn = 0;
 
   /** Throws RangeError for settings that make no sense. */
-  constructor({ bootstrap, bootstrapControllers, tls, logIn, ...settings }: ConnectSettings) {
+  constructor({ bootstrap, bootstrapControllers, tls, authenticate, ...settings }: ConnectSettings) {
     if ((bootstrap === undefined) === (bootstrapControllers === undefined)) {
       throw new RangeError('either bootstrap or bootstrapControllers is needed');
     }
     const given = Object.entries(settings).filter(([, value]) => value !== undefined);
     this.settings = { ...defaultSettings, ...Object.fromEntries(given) };
     this.isOfControllers = bootstrapControllers !== undefined;
-    this.logIn = logIn;
+    this.authenticate = authenticate;
     this.tls = tls && madeOnce(async () => new TlsClient(await tls()));
     this.bootstrap = parseAddresses(bootstrap ?? bootstrapControllers ?? '');
     this.connections = this.openConnections();
@@ -91,7 +91,7 @@ export class KnownCluster implements AsyncDisposable {
 
   /** Connections beside those for calls. They are the caller's to close. */
   openConnections(): ClientConnections {
-    return new ClientConnections({ ...this.settings, tls: this.tls, logIn: this.logIn });
+    return new ClientConnections({ ...this.settings, tls: this.tls, authenticate: this.authenticate });
   }
 
   attempts(timeoutMs?: number): Attempts {
@@ -159,11 +159,11 @@ export class KnownCluster implements AsyncDisposable {
   async readMetadata(names: readonly string[] | null, creates = false): Promise<MetadataResponse> {
     const broker = await this.anyNode();
     const topics = names === null ? null : names.map((name) => ({ name, topicId: zeroUuid }));
-    const answer = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
-    refuseError(answer.errorCode, 'Metadata');
-    this.takeBrokers(answer);
-    for (const topic of answer.topics) this.takeTopic(topic);
-    return answer;
+    const response = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
+    refuseError(response.errorCode, 'Metadata');
+    this.takeBrokers(response);
+    for (const topic of response.topics) this.takeTopic(topic);
+    return response;
   }
 
   /** A topic as it is known, or else as a broker says; see `readMetadata`. Throws KafkaError. */
@@ -248,9 +248,9 @@ export class KnownCluster implements AsyncDisposable {
 
   private async describeControllers(): Promise<DescribeClusterResponse> {
     const controller = await this.anyNode();
-    const answer = await controller.call(apiKey.DescribeCluster, { endpointType: controllerEndpoints });
-    refuseError(answer.errorCode, 'DescribeCluster', answer.errorMessage);
-    return answer;
+    const response = await controller.call(apiKey.DescribeCluster, { endpointType: controllerEndpoints });
+    refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
+    return response;
   }
 
   /** A broker that lags behind may name a leader of the past: the newer epoch counts. */

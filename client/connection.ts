@@ -6,23 +6,23 @@ import { FrameAssembler } from '../engine/protocol/frame-assembler.ts';
 import { Reader } from '../engine/protocol/reader.ts';
 import { requestHead } from '../engine/protocol/request-head.ts';
 import { Writer } from '../engine/protocol/writer.ts';
-import { SaslRefusal } from '../engine/security/sasl/exchange.ts';
-import { type AskBroker, logIn, renewalMs } from '../engine/security/sasl/log-in.ts';
+import { SaslRejection } from '../engine/security/sasl/exchange.ts';
+import { type AskBroker, authenticate, renewalMs } from '../engine/security/sasl/log-in.ts';
 import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 import { type Address, addressText } from './addresses.ts';
 import { type ApiCodecs, type ApiKey, apiName, codecsOf, type RequestOf, type ResponseOf } from './api.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 
 export interface ConnectionOptions {
   readonly clientId: string;
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
   /** A larger answer ends the connection. */
-  readonly maxAnswerBytes: number;
+  readonly maxResponseBytes: number;
   /** Absent: the connection is not encrypted. */
   readonly tls?: (() => Promise<TlsClient>) | undefined;
   /** Absent: the broker asks for no log-in with SASL. */
-  readonly logIn?: SaslClients | undefined;
+  readonly authenticate?: SaslClients | undefined;
   /** See `ConnectSettings`. */
   readonly forwardedAddress?: Uint8Array;
 }
@@ -38,7 +38,7 @@ interface Waiting {
   readonly version: number;
   readonly timer: NodeJS.Timeout;
   resolve(body: Uint8Array): void;
-  reject(error: NoAnswer): void;
+  reject(error: NoResponse): void;
 }
 
 /**
@@ -55,7 +55,7 @@ export class ClientConnection implements AsyncDisposable {
   private readonly waiting = new Fifo<Waiting>();
   private readonly frames: FrameAssembler;
   private correlationId = 0;
-  private end: NoAnswer | null = null;
+  private end: NoResponse | null = null;
   /** Set while the session is being renewed; other requests wait for it. */
   private renewed: Promise<void> | null = null;
   private renewal: NodeJS.Timeout | undefined;
@@ -65,10 +65,13 @@ export class ClientConnection implements AsyncDisposable {
     this.socket = socket;
     this.options = options;
     this.peer = addressText(address);
-    this.frames = new FrameAssembler(options.maxAnswerBytes, (frame) => this.received(frame));
+    this.frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.received(frame));
     socket.on('data', (bytes) => {
       if (this.end !== null || this.frames.take(bytes)) return;
-      this.fail('malformed', `sent an answer of more than ${options.maxAnswerBytes} bytes, or something that is none`);
+      this.fail(
+        'malformed',
+        `sent an answer of more than ${options.maxResponseBytes} bytes, or something that is none`,
+      );
     });
     socket.setTimeout(idleMs, () => {
       if (this.waiting.length === 0) this.fail('disconnected', 'the connection was idle for long and was closed');
@@ -82,13 +85,13 @@ export class ClientConnection implements AsyncDisposable {
     });
   }
 
-  /** Throws NoAnswer (`unreachable`, `insecure`), or an error about this client's own certificates. */
+  /** Throws NoResponse (`unreachable`, `insecure`), or an error about this client's own certificates. */
   static async open(address: Address, options: ConnectionOptions): Promise<ClientConnection> {
     const tls = await options.tls?.();
     return new Promise((resolve, reject) => {
       const socket =
         tls?.connect(address.host, address.port) ?? connect({ ...address, noDelay: true, keepAlive: true });
-      const fail = (error: NoAnswer): void => {
+      const fail = (error: NoResponse): void => {
         clearTimeout(timer);
         socket.destroy();
         reject(error);
@@ -96,7 +99,7 @@ export class ClientConnection implements AsyncDisposable {
       const refused = (error: NodeJS.ErrnoException): void => fail(noConnection(address, error));
       const late = (): void => {
         const why = `${addressText(address)} cannot be reached: nothing in ${options.connectTimeoutMs} ms`;
-        fail(new NoAnswer('unreachable', why));
+        fail(new NoResponse('unreachable', why));
       };
       const timer = setTimeout(late, options.connectTimeoutMs);
       socket.once('error', refused);
@@ -112,23 +115,23 @@ export class ClientConnection implements AsyncDisposable {
     return this.end !== null;
   }
 
-  /** Logs in with SASL, and again before the session ends. Throws KafkaError or NoAnswer. */
-  async logIn(clients: SaslClients): Promise<void> {
+  /** Logs in with SASL, and again before the session ends. Throws KafkaError or NoResponse. */
+  async authenticate(clients: SaslClients): Promise<void> {
     const { requestTimeoutMs } = this.options;
     const ask: AskBroker = (apiKey, version, body) => this.exchangeNow(apiKey, version, body, requestTimeoutMs);
     try {
-      const sessionMs = await logIn(ask, await clients());
+      const sessionMs = await authenticate(ask, await clients());
       const renewAfterMs = renewalMs(sessionMs, Math.random());
       if (renewAfterMs > longestTimerMs || this.end !== null) return;
       this.renewal = setTimeout(() => this.renew(clients), renewAfterMs).unref();
     } catch (error) {
-      if (error instanceof SaslRefusal) throw new KafkaError(error.errorCode, `${this.peer}, SASL`, error.message);
+      if (error instanceof SaslRejection) throw new KafkaError(error.errorCode, `${this.peer}, SASL`, error.message);
       throw error;
     }
   }
 
   private renew(clients: SaslClients): void {
-    this.renewed = this.logIn(clients).then(
+    this.renewed = this.authenticate(clients).then(
       () => {
         this.renewed = null;
       },
@@ -136,7 +139,7 @@ export class ClientConnection implements AsyncDisposable {
     );
   }
 
-  /** Sends a request and decodes its answer. Error codes are for the caller to look at. Throws NoAnswer. */
+  /** Sends a request and decodes its answer. Error codes are for the caller to look at. Throws NoResponse. */
   async call<Key extends ApiKey>(
     apiKey: Key,
     version: number,
@@ -150,11 +153,11 @@ export class ClientConnection implements AsyncDisposable {
       return codecs.response.decode(new Reader(body), version) as ResponseOf<Key>;
     } catch (cause) {
       const what = `${this.peer}: the answer to ${apiName(apiKey)}, version ${version}, cannot be read`;
-      throw new NoAnswer('malformed', `${what}: ${(cause as Error).message}`, { cause });
+      throw new NoResponse('malformed', `${what}: ${(cause as Error).message}`, { cause });
     }
   }
 
-  /** Sends an encoded body and answers the body of the answer. Throws NoAnswer. */
+  /** Sends an encoded body and answers the body of the answer. Throws NoResponse. */
   exchange(
     apiKey: number,
     version: number,
@@ -174,7 +177,7 @@ export class ClientConnection implements AsyncDisposable {
     });
   }
 
-  /** Sends a request that brokers do not answer: Produce with acks=0. Throws NoAnswer. */
+  /** Sends a request that brokers do not answer: Produce with acks=0. Throws NoResponse. */
   async post<Key extends ApiKey>(apiKey: Key, version: number, request: RequestOf<Key>): Promise<void> {
     const known = codecsOf(apiKey);
     const codecs = known instanceof Promise ? await known : known;
@@ -220,15 +223,15 @@ export class ClientConnection implements AsyncDisposable {
       first.resolve(frame.subarray(reader.position));
     } catch (cause) {
       const what = `${this.peer}: the answer to ${apiName(first.apiKey)} has a broken header`;
-      first.reject(new NoAnswer('malformed', what, { cause }));
+      first.reject(new NoResponse('malformed', what, { cause }));
     }
   }
 
   /** The first reason counts: every waiting call fails with it. */
-  private fail(reason: NoAnswer['reason'], what: string, cause?: Error): void {
+  private fail(reason: NoResponse['reason'], what: string, cause?: Error): void {
     if (this.end !== null) return;
     clearTimeout(this.renewal);
-    this.end = new NoAnswer(reason, `${this.peer}: ${what}`, { cause });
+    this.end = new NoResponse(reason, `${this.peer}: ${what}`, { cause });
     this.socket.destroy();
     for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) {
       clearTimeout(next.timer);
@@ -244,10 +247,10 @@ function encoded({ request: codec }: ApiCodecs, request: object, version: number
 }
 
 /** A lost connection may work the next time, but a certificate that is not trusted stays so. */
-function noConnection(address: Address, cause: NodeJS.ErrnoException): NoAnswer {
+function noConnection(address: Address, cause: NodeJS.ErrnoException): NoResponse {
   const where = addressText(address);
   if (cause.syscall !== undefined || cause.code === 'ECONNRESET') {
-    return new NoAnswer('unreachable', `${where} cannot be reached: ${cause.code ?? cause.message}`, { cause });
+    return new NoResponse('unreachable', `${where} cannot be reached: ${cause.code ?? cause.message}`, { cause });
   }
-  return new NoAnswer('insecure', `the TLS handshake with ${where} failed: ${cause.message}`, { cause });
+  return new NoResponse('insecure', `the TLS handshake with ${where} failed: ${cause.message}`, { cause });
 }

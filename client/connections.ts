@@ -1,7 +1,7 @@
 import { type Address, addressText } from './addresses.ts';
 import { KnownBroker } from './broker.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { NoAnswer } from './errors.ts';
+import { NoResponse } from './errors.ts';
 
 /**
  * One connection to each broker, made when first needed and again after it was lost. Answers on a connection come in
@@ -16,11 +16,11 @@ export class ClientConnections implements AsyncDisposable {
     this.options = options;
   }
 
-  /** Throws NoAnswer or KafkaError. */
+  /** Throws NoResponse or KafkaError. */
   async to(address: Address): Promise<KnownBroker> {
     const key = addressText(address);
     for (;;) {
-      if (this.isClosed) throw new NoAnswer('closed', 'the client was closed');
+      if (this.isClosed) throw new NoResponse('closed', 'the client was closed');
       const known = this.brokers.get(key) ?? this.connect(key, address);
       const broker = await known;
       if (!broker.connection.isClosed) return broker;

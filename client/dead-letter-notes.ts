@@ -32,7 +32,7 @@ const maxOriginLength = 4000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The notes of one dead-letter topic, as they were when they were read. Throws KafkaError, NoAnswer. */
+/** The notes of one dead-letter topic, as they were when they were read. Throws KafkaError, NoResponse. */
 export class ReplayNotes {
   /** The keys of all notes under the topic's present id. */
   readonly keys = new Set<string>();

@@ -1,4 +1,4 @@
-/** Sends dead letters back, once, and deletes them. Everything here throws KafkaError, NoAnswer and RangeError. */
+/** Sends dead letters back, once, and deletes them. Everything here throws KafkaError, NoResponse and RangeError. */
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
@@ -71,7 +71,7 @@ export async function replayDeadLetters(
   const { only, group, to, again = false, dryRun = false } = options;
   const topic = await client.admin.topic(name);
   const [sources, targets] = [new LetterSources(client), new ReplayTargets(client, name)];
-  const unusable = to === undefined ? null : await targets.topicRefusal(to);
+  const unusable = to === undefined ? null : await targets.topicError(to);
   if (unusable !== null) throw new RangeError(`nothing was replayed: ${unusable}`);
   const writer = dryRun ? null : await beginWriting(client);
   // Only now are the notes complete.
@@ -127,12 +127,12 @@ async function route(
   if (found.record === null) return missing(found.problem, target);
   // With --to, a forged letter without a copy could still have a record of any topic copied there.
   if (to === undefined || (!hasRecord && to !== target)) {
-    let refusal = await targets.refusal(letter);
-    if (refusal === null && retryTopic === null && !found.isFromSource) refusal = await targets.copyRefusal(topic);
-    if (refusal !== null) {
-      const isUsable = (await targets.topicRefusal(target!)) === null;
+    let error = await targets.refusal(letter);
+    if (error === null && retryTopic === null && !found.isFromSource) error = await targets.copyError(topic);
+    if (error !== null) {
+      const isUsable = (await targets.topicError(target!)) === null;
       const advice = isUsable ? `if the letter is genuine, replay it with --to ${target}` : '--to names another topic';
-      return { list: 'skipped', reason: isUsable || hasRecord ? `${refusal}; ${advice}` : refusal };
+      return { list: 'skipped', reason: isUsable || hasRecord ? `${error}; ${advice}` : error };
     }
   }
   return targets.place(letter, found.record, topic);
@@ -157,18 +157,18 @@ async function write(
 ): Promise<void> {
   const { topic } = batch[0]!.record;
   const records = [...batch.map(({ record }) => record), ...batch.flatMap(({ notes }) => notes)];
-  const refusal = (await writer?.tryCommit(records)) ?? null;
-  if (refusal === null) {
+  const error = (await writer?.tryCommit(records)) ?? null;
+  if (error === null) {
     outcome.replayed += batch.length;
     const known = outcome.targets.find((each) => each.topic === topic);
     if (known === undefined) outcome.targets.push({ topic, count: batch.length });
     else known.count += batch.length;
-  } else if (refusal.topic !== topic) throw refusal.error;
-  else if (batch.length > 1 && recordErrors.has(refusal.error.code)) {
+  } else if (error.topic !== topic) throw error.error;
+  else if (batch.length > 1 && recordErrors.has(error.error.code)) {
     await write(writer, batch.slice(0, batch.length >> 1), outcome);
     await write(writer, batch.slice(batch.length >> 1), outcome);
   } else {
-    const reason = `${refusal.error.message.replace(/\.$/, '')}; --to names another topic`;
+    const reason = `${error.error.message.replace(/\.$/, '')}; --to names another topic`;
     for (const { place } of batch) outcome.skipped.push({ ...place, reason });
   }
 }

@@ -27,7 +27,7 @@ interface LogRange {
 /** How far a producer's clock may be ahead of the broker's, in a partition that is older than the letter. */
 const maxClockSkewMs = 60_000;
 
-/** For one command or request: it remembers what brokers said. Throws KafkaError, NoAnswer. */
+/** For one command or request: it remembers what brokers said. Throws KafkaError, NoResponse. */
 export class LetterSources {
   private readonly client: Client;
   private readonly ranges = new Map<string, LogRange | 'gone' | 'denied'>();

@@ -25,7 +25,7 @@ export const isInternalName = (topic: string): boolean => /^(__|_millrace_|_sche
 export class ReplayTargets {
   private readonly client: Client;
   private readonly deadLetterTopic: string;
-  private readonly refusals = new Map<string, string | null>();
+  private readonly errors = new Map<string, string | null>();
   private readonly partitionCounts = new Map<string, number>();
 
   constructor(client: Client, deadLetterTopic: string) {
@@ -34,7 +34,7 @@ export class ReplayTargets {
   }
 
   /** Why no replay can write to the topic, whoever names it. */
-  async topicRefusal(topic: string): Promise<string | null> {
+  async topicError(topic: string): Promise<string | null> {
     if (!isTopicName(topic)) return 'the target is not a valid topic name';
     if (isInternalName(topic)) return `${topic} is an internal topic`;
     return this.once(['topic', topic], async () => {
@@ -48,27 +48,27 @@ export class ReplayTargets {
   /** Why the letter does not go to the topic that it names. */
   async refusal({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
     if (target === null) return 'the letter names no topic';
-    const unusable = await this.topicRefusal(target);
+    const unusable = await this.topicError(target);
     if (unusable !== null) return unusable;
-    if (retryTopic !== null) return this.once(['retry', target], () => this.retryRefusal(target));
+    if (retryTopic !== null) return this.once(['retry', target], () => this.retryError(target));
     if (group === null || group === '' || group.length > maxGroupLength) {
       return `the letter names no share group that reads ${target}`;
     }
-    return this.once(['share', group, target], () => this.shareRefusal(group, target));
+    return this.once(['share', group, target], () => this.shareError(group, target));
   }
 
   /**
    * Why a copy that its source does not confirm is not written there. A retry topic's owner chose the dead-letter
    * topic, but any reader of a topic can choose one for its own share group.
    */
-  copyRefusal(topic: string): Promise<string | null> {
+  copyError(topic: string): Promise<string | null> {
     return this.once(['copy', topic], async () => {
       const risk = await forgeryRisk(this.client, this.deadLetterTopic, topic);
       return risk && `${topic} does not confirm the letter's copy of the record, and ${risk}`;
     });
   }
 
-  /** `topic` has passed `topicRefusal`. */
+  /** `topic` has passed `topicError`. */
   place({ retryTopic, source, offset }: StoredLetter, record: FailedRecord, topic: string): PlacedRecord {
     const count = this.partitionCounts.get(topic)!;
     const { key, value, headers } = record;
@@ -84,12 +84,12 @@ export class ReplayTargets {
     return { topic, partition, key, value, headers: [...headers, ...more] };
   }
 
-  private async retryRefusal(topic: string): Promise<string | null> {
+  private async retryError(topic: string): Promise<string | null> {
     if (await this.namesThisTopic({ type: resourceType.topic, name: topic })) return null;
     return `${topic} is not a retry topic whose dead letters go to ${this.deadLetterTopic}`;
   }
 
-  private async shareRefusal(group: string, topic: string): Promise<string | null> {
+  private async shareError(group: string, topic: string): Promise<string | null> {
     if (!(await this.namesThisTopic({ type: resourceType.group, name: group }))) {
       return `the dead letters of group ${group} do not go to ${this.deadLetterTopic}`;
     }
@@ -104,15 +104,15 @@ export class ReplayTargets {
     return configs.some(({ name, value }) => name === nameKey && value?.trim() === this.deadLetterTopic);
   }
 
-  private async once(question: readonly string[], ask: () => Promise<string | null>): Promise<string | null> {
-    const key = JSON.stringify(question);
-    if (!this.refusals.has(key)) this.refusals.set(key, await ask().catch(asRefusal));
-    return this.refusals.get(key) ?? null;
+  private async once(request: readonly string[], ask: () => Promise<string | null>): Promise<string | null> {
+    const key = JSON.stringify(request);
+    if (!this.errors.has(key)) this.errors.set(key, await ask().catch(asRejection));
+    return this.errors.get(key) ?? null;
   }
 }
 
 /** One letter whose group or topic is denied must not stop the others. */
-function asRefusal(error: unknown): string {
+function asRejection(error: unknown): string {
   if (error instanceof KafkaError) return `the target cannot be checked (${error.message})`;
   throw error;
 }

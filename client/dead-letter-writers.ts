@@ -13,7 +13,7 @@ import { allRules } from './access-rules.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
 
-/** The risk, as the end of a sentence; null if there is none. Throws KafkaError, NoAnswer. */
+/** The risk, as the end of a sentence; null if there is none. Throws KafkaError, NoResponse. */
 export async function forgeryRisk(client: Client, deadLetterTopic: string, target: string): Promise<string | null> {
   try {
     const forger = forgerAmong((await allRules(client)) ?? [], deadLetterTopic, target);

@@ -1,6 +1,6 @@
 /**
  * Reads dead letters (KIP-1191): those of share groups, and those of retry topics. Everything here throws KafkaError and
- * NoAnswer. dead-letter-replay.ts sends them back and deletes them.
+ * NoResponse. dead-letter-replay.ts sends them back and deletes them.
  */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -121,8 +121,8 @@ export async function readDeadLetter(
     refuseError(errorCode.TOPIC_AUTHORIZATION_FAILED, `topic ${letter.target}`);
   }
   const replayedMs = await (await readReplays(client, topic, sources)).replayedMs(letter);
-  const refusal = await new ReplayTargets(client, name).refusal(letter);
-  return { letter: { ...letter, replayedMs, refusal }, record: found.record };
+  const error = await new ReplayTargets(client, name).refusal(letter);
+  return { letter: { ...letter, replayedMs, refusal: error }, record: found.record };
 }
 
 export function readReplays(

@@ -23,8 +23,8 @@ export function deleteRecords(
       name,
       partitions: partitions.map(({ partition, offset }) => ({ partitionIndex: partition, offset: BigInt(offset) })),
     }));
-    const answer = await leader.call(apiKey.DeleteRecords, { topics, timeoutMs }, { timeoutMs });
-    return answer.topics.flatMap(({ name: topic, partitions }) =>
+    const response = await leader.call(apiKey.DeleteRecords, { topics, timeoutMs }, { timeoutMs });
+    return response.topics.flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
         return { topic, partition, errorCode, lowWatermark: Number(lowWatermark) };
       }),

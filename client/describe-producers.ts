@@ -3,7 +3,7 @@ import type {
   DescribeProducersResponse,
   ProducerState,
 } from '../engine/protocol/generated/describe-producers-response.js';
-import { askLeaders, byTopic, type Outcome, type PartitionAnswer } from './ask-leaders.ts';
+import { askLeaders, byTopic, type Outcome, type PartitionResult } from './ask-leaders.ts';
 import type { KnownBroker } from './broker.ts';
 import type { Client } from './client.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
@@ -29,11 +29,11 @@ export async function describeProducersOn(
   node: number,
   partitions: readonly TopicPartition[],
 ): Promise<DescribedProducers[]> {
-  const answers = described(await client.call(apiKey.DescribeProducers, requestFor(partitions), { node }));
-  for (const { topic, partition, errorCode, errorMessage } of answers) {
+  const responses = described(await client.call(apiKey.DescribeProducers, requestFor(partitions), { node }));
+  for (const { topic, partition, errorCode, errorMessage } of responses) {
     if (errorCode !== 0) throw new KafkaError(errorCode, `partition ${topic}-${partition}`, errorMessage);
   }
-  return answers;
+  return responses;
 }
 
 function requestFor(partitions: readonly TopicPartition[]) {
@@ -51,7 +51,7 @@ function described({ topics }: DescribeProducersResponse) {
         errorCode,
         errorMessage,
         activeProducers: producers,
-      }): PartitionAnswer & DescribedProducers & { readonly errorMessage: string | null } => {
+      }): PartitionResult & DescribedProducers & { readonly errorMessage: string | null } => {
         return { topic, partition, errorCode, errorMessage, producers };
       },
     ),

@@ -76,9 +76,9 @@ export async function describeTopicById(client: Client, topicId: string): Promis
 /** Throws KafkaError. */
 async function readTopics(client: Client, names: readonly string[] | null): Promise<MetadataResponseTopic[]> {
   const topics = names?.map((name) => ({ name, topicId: zeroUuid })) ?? null;
-  const answer = await client.call(apiKey.Metadata, { topics, allowAutoTopicCreation: false });
-  refuseError(answer.errorCode, 'Metadata');
-  return answer.topics;
+  const response = await client.call(apiKey.Metadata, { topics, allowAutoTopicCreation: false });
+  refuseError(response.errorCode, 'Metadata');
+  return response.topics;
 }
 
 async function* inPages(client: Client, names: readonly string[], pageSize: number): AsyncGenerator<DescribedTopic> {

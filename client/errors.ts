@@ -29,10 +29,11 @@ export class KafkaError extends Error {
  * was sent, and the broker may have carried it out: `disconnected`, `timeout`, and `malformed` for bytes that are no
  * answer to it. `closed`: the caller closed the client.
  */
-export type NoAnswerReason = 'unreachable' | 'insecure' | 'disconnected' | 'timeout' | 'malformed' | 'closed';
+export type NoResponseReason = 'unreachable' | 'insecure' | 'disconnected' | 'timeout' | 'malformed' | 'closed';
 
 /** No usable answer came. */
-export class NoAnswer extends ReasonedError<NoAnswerReason> {
+export class NoResponse extends ReasonedError<NoResponseReason> {
+  /** Users of `millrace/queue` can match on this released name. */
   override readonly name = 'NoAnswer';
 
   /** The broker is away or slow, so a request that may be repeated can succeed later. */

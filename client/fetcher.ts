@@ -38,8 +38,8 @@ interface Source extends TopicPartition {
 }
 
 /** What went wrong, by partition. */
-type Refusals = ReadonlyMap<Source, unknown>;
-const noRefusals: Refusals = new Map();
+type Rejections = ReadonlyMap<Source, unknown>;
+const noErrors: Rejections = new Map();
 
 /** From here on topics are named by their ids. */
 const firstVersionWithIds = 13;
@@ -90,11 +90,11 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   /** Takes records that have come, of one partition after the other. */
-  take(most: number): ReadRecord[] {
+  take(max: number): ReadRecord[] {
     const taken: ReadRecord[] = [];
     for (const source of this.sources.values()) {
-      if (taken.length >= most) break;
-      const end = Math.min(source.records.length, source.taken + most - taken.length);
+      if (taken.length >= max) break;
+      const end = Math.min(source.records.length, source.taken + max - taken.length);
       for (; source.taken < end; source.taken++) taken.push(source.records[source.taken]!);
       if (source.taken === source.records.length) {
         source.records = noRecords;
@@ -106,7 +106,7 @@ export class RecordFetcher implements AsyncDisposable {
 
   /**
    * Asks for more, and waits until something has changed or the time is over. Throws what has made reading impossible:
-   * KafkaError or NoAnswer.
+   * KafkaError or NoResponse.
    */
   async more(waitMs: number): Promise<void> {
     if (this.failure === null) this.begin();
@@ -157,9 +157,9 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   /** Does something for partitions; nothing else is done for them meanwhile. Those that were refused wait a while. */
-  private async work(sources: readonly Source[], work: () => Promise<Refusals>): Promise<void> {
+  private async work(sources: readonly Source[], work: () => Promise<Rejections>): Promise<void> {
     for (const source of sources) source.isBusy = true;
-    const refused = await work().catch((error): Refusals => new Map(sources.map((source) => [source, error])));
+    const refused = await work().catch((error): Rejections => new Map(sources.map((source) => [source, error])));
     for (const source of sources) source.isBusy = refused.has(source);
     this.wake();
     for (const [source, error] of refused) {
@@ -187,40 +187,40 @@ export class RecordFetcher implements AsyncDisposable {
     return this.sources.get(partitionName(source)) === source;
   }
 
-  private async place(sources: readonly Source[]): Promise<Refusals> {
-    const questions = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as Place }));
-    const found = await allOrError(listOffsets(this.cluster, questions, this.settings.isolation, true));
+  private async place(sources: readonly Source[]): Promise<Rejections> {
+    const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as Place }));
+    const found = await allOrError(listOffsets(this.cluster, requests, this.settings.isolation, true));
     // Where no record is so young, the next one is.
     for (const [index, { offset }] of found.entries()) sources[index]!.from = offset < 0 ? 'latest' : offset;
-    return noRefusals;
+    return noErrors;
   }
 
-  private async locate(source: Source): Promise<Refusals> {
+  private async locate(source: Source): Promise<Rejections> {
     const leader = await this.cluster.leaderOf(source);
     const { id } = await this.cluster.topic(source.topic);
     // Another topic of the same name: all that it holds is new.
     if (source.topicId !== null && source.topicId !== id) source.from = 'earliest';
     source.topicId = id;
     source.leader = leader;
-    return noRefusals;
+    return noErrors;
   }
 
-  private async fetch(leader: number, sources: readonly Source[]): Promise<Refusals> {
+  private async fetch(leader: number, sources: readonly Source[]): Promise<Rejections> {
     const { fetchWaitMs } = this.settings;
     const broker = await this.connections.to(await this.cluster.addressOf(leader));
     const newestVersion = sources.some(({ topicId }) => topicId === zeroUuid) ? firstVersionWithIds - 1 : undefined;
     const timeoutMs = fetchWaitMs + this.cluster.settings.requestTimeoutMs;
-    const answer = await broker.call(apiKey.Fetch, this.request(sources), { newestVersion, timeoutMs });
-    refuseError(answer.errorCode, `Fetch from node ${leader}`);
-    const refusals = new Map<Source, unknown>();
-    for (const [source, data] of answersTo(sources, answer)) {
+    const response = await broker.call(apiKey.Fetch, this.request(sources), { newestVersion, timeoutMs });
+    refuseError(response.errorCode, `Fetch from node ${leader}`);
+    const errors = new Map<Source, unknown>();
+    for (const [source, data] of responsesTo(sources, response)) {
       try {
         this.received(source, data);
       } catch (error) {
-        refusals.set(source, error);
+        errors.set(source, error);
       }
     }
-    return refusals;
+    return errors;
   }
 
   private request(sources: readonly Source[]) {
@@ -253,7 +253,7 @@ export class RecordFetcher implements AsyncDisposable {
 }
 
 /** Topics are named by id or by name, as the version has it. */
-function* answersTo(sources: readonly Source[], { responses }: FetchResponse): Generator<[Source, PartitionData]> {
+function* responsesTo(sources: readonly Source[], { responses }: FetchResponse): Generator<[Source, PartitionData]> {
   const byName = new Map(sources.map((source) => [partitionName(source), source]));
   const names = new Map(sources.map(({ topic, topicId }) => [topicId, topic]));
   for (const { topic, topicId, partitions } of responses) {

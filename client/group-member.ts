@@ -65,7 +65,7 @@ export class GroupMember implements AsyncDisposable {
     this.usedAtMs = performance.now();
   }
 
-  /** Joins the group and answers the partitions that the member has now. Throws KafkaError, NoAnswer. */
+  /** Joins the group and answers the partitions that the member has now. Throws KafkaError, NoResponse. */
   async join(topics: readonly string[]): Promise<TopicPartition[]> {
     this.stopBeats();
     const attempts = this.cluster.attempts(Number.POSITIVE_INFINITY);
@@ -112,8 +112,8 @@ export class GroupMember implements AsyncDisposable {
     }));
     const request = { ...this.identity(), generationIdOrMemberEpoch: this.generation, topics };
     await this.ask(async (coordinator) => {
-      const answer = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
-      for (const { name, partitions } of answer.topics) {
+      const response = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
+      for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode: code } of partitions) {
           refuseError(code, `committing ${name}-${partitionIndex} for group ${this.settings.group}`);
         }
@@ -130,9 +130,9 @@ export class GroupMember implements AsyncDisposable {
     });
     return this.ask(async (coordinator) => {
       const request = { groups: [{ groupId: group, topics }], requireStable: true };
-      const [answer] = (await coordinator.call(apiKey.OffsetFetch, request, { newestVersion: offsetsByName })).groups;
-      refuseError(answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
-      return answer!.topics.flatMap(({ name: topic, partitions: own }) =>
+      const [response] = (await coordinator.call(apiKey.OffsetFetch, request, { newestVersion: offsetsByName })).groups;
+      refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
+      return response!.topics.flatMap(({ name: topic, partitions: own }) =>
         own.flatMap(({ partitionIndex: partition, committedOffset, errorCode: code }) => {
           refuseError(code, `offset of ${topic}-${partition} for group ${group}`);
           return committedOffset < 0n ? [] : [{ topic, partition, offset: Number(committedOffset) }];
@@ -161,11 +161,11 @@ export class GroupMember implements AsyncDisposable {
   }
 
   /** Finds the coordinator anew while it moves. */
-  private async ask<T>(question: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
+  private async ask<T>(request: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
     const attempts = this.cluster.attempts();
     for (;;) {
       try {
-        return await question(await this.coordinator());
+        return await request(await this.coordinator());
       } catch (error) {
         if (error instanceof KafkaError && error.code === errorCode.REBALANCE_IN_PROGRESS) throw error;
         this.cluster.forgetCoordinator('group', this.settings.group);
@@ -260,9 +260,9 @@ export class GroupMember implements AsyncDisposable {
         return false;
       }
       const coordinator = await this.coordinator();
-      const answer = await coordinator.call(apiKey.Heartbeat, { ...this.identity(), generationId: this.generation });
-      if (this.mustStartOver(answer.errorCode)) return false;
-      refuseError(answer.errorCode, `group ${group}`);
+      const response = await coordinator.call(apiKey.Heartbeat, { ...this.identity(), generationId: this.generation });
+      if (this.mustStartOver(response.errorCode)) return false;
+      refuseError(response.errorCode, `group ${group}`);
       return true;
     } catch (error) {
       this.cluster.forgetCoordinator('group', group);

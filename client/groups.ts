@@ -44,8 +44,8 @@ export async function describeGroup(client: Client, group: string): Promise<Grou
   const coordinator = await findCoordinator(client, group);
   try {
     const request = { groupIds: [group] };
-    const answer = await client.call(apiKey.ConsumerGroupDescribe, request, { coordinatorOf: { group } });
-    const found = answer.groups[0]!;
+    const response = await client.call(apiKey.ConsumerGroupDescribe, request, { coordinatorOf: { group } });
+    const found = response.groups[0]!;
     refuseError(found.errorCode, `group ${group}`, found.errorMessage);
     const members = found.members.map((member) => ({
       ...member,
@@ -105,8 +105,8 @@ async function describeClassicGroup(
  */
 export async function rebalancesOf(client: Client, group: string): Promise<readonly PastRebalance[] | null> {
   const request = { groups: [group], includeRebalances: true as const };
-  const answer = await client.call(apiKey.DescribeGroups, request, { coordinatorOf: { group } });
-  const { errorCode: code = errorCode.UNKNOWN_SERVER_ERROR, errorMessage, rebalances } = answer.groups[0] ?? {};
+  const response = await client.call(apiKey.DescribeGroups, request, { coordinatorOf: { group } });
+  const { errorCode: code = errorCode.UNKNOWN_SERVER_ERROR, errorMessage, rebalances } = response.groups[0] ?? {};
   if (code !== errorCode.GROUP_ID_NOT_FOUND) refuseError(code, `group ${group}`, errorMessage);
   return rebalances ?? null;
 }
@@ -136,9 +136,9 @@ export interface GroupOffset extends CommittedOffset {
 export async function groupOffsets(client: Client, group: string): Promise<GroupOffset[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName };
-  const [answer] = (await client.call(apiKey.OffsetFetch, request, options)).groups;
-  refuseError(answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
-  const offsets = answer!.topics.flatMap(({ name: topic, partitions }) =>
+  const [response] = (await client.call(apiKey.OffsetFetch, request, options)).groups;
+  refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
+  const offsets = response!.topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(
       ({ partitionIndex: partition, committedOffset, committedLeaderEpoch: epoch, metadata, errorCode: code }) => {
         refuseError(code, `offset of ${topic}-${partition} for group ${group}`);
@@ -165,8 +165,8 @@ export async function setGroupOffsets(
   }));
   const request = { groupId: group, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, topics };
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName, isRepeatable: true };
-  const answer = await client.call(apiKey.OffsetCommit, request, options);
-  for (const { name, partitions } of answer.topics) {
+  const response = await client.call(apiKey.OffsetCommit, request, options);
+  for (const { name, partitions } of response.topics) {
     for (const { partitionIndex, errorCode: code } of partitions) refuseError(code, `${name}-${partitionIndex}`);
   }
 }
@@ -193,9 +193,9 @@ export async function deleteGroupOffsets(
     return { name, partitions: own.map(({ partition }) => ({ partitionIndex: partition })) };
   });
   const request = { groupId: group, topics };
-  const answer = await client.call(apiKey.OffsetDelete, request, { coordinatorOf: { group }, isRepeatable: true });
-  refuseError(answer.errorCode, `group ${group}`);
-  return answer.topics.flatMap(({ name: topic, partitions: own }) =>
+  const response = await client.call(apiKey.OffsetDelete, request, { coordinatorOf: { group }, isRepeatable: true });
+  refuseError(response.errorCode, `group ${group}`);
+  return response.topics.flatMap(({ name: topic, partitions: own }) =>
     own.map(({ partitionIndex: partition, errorCode: code }) => ({ topic, partition, errorCode: code })),
   );
 }

@@ -68,13 +68,13 @@ export class Lane implements TopicPartition {
   }
 
   /** The next batch, of one record at least. The lane must not be empty. */
-  next(mostBytes: number, attemptsFor: (first: PendingRecord) => Attempts): Batch {
+  next(maxBytes: number, attemptsFor: (first: PendingRecord) => Attempts): Batch {
     const again = this.again.shift();
     if (again !== undefined) return again;
     const entries: PendingRecord[] = [];
     let bytes = 0;
     for (let entry = this.queue.first; entry !== undefined; entry = this.queue.first) {
-      if (entries.length > 0 && bytes + entry.sizeBytes > mostBytes) break;
+      if (entries.length > 0 && bytes + entry.sizeBytes > maxBytes) break;
       bytes += entry.sizeBytes;
       entries.push(entry);
       this.queue.shift();

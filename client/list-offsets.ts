@@ -19,7 +19,7 @@ export type Place =
 export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 export const isolationLevels = { read_uncommitted: 0, read_committed: 1 } as const;
 
-export interface OffsetQuestion extends TopicPartition {
+export interface OffsetRequest extends TopicPartition {
   readonly at: Place;
 }
 
@@ -43,11 +43,11 @@ const special = {
 /** Under `read_committed` the end lies before the first transaction that is open. */
 export async function listOffsets(
   cluster: KnownCluster,
-  questions: readonly OffsetQuestion[],
+  requests: readonly OffsetRequest[],
   isolation: IsolationLevel,
   endsWithError: boolean,
 ): Promise<Outcome<FoundOffset>[]> {
-  const ask = async (leader: KnownBroker, own: typeof questions, timeoutMs: number) => {
+  const ask = async (leader: KnownBroker, own: typeof requests, timeoutMs: number) => {
     const topics = [...byTopic(own)].map(([name, partitions]) => ({
       name,
       partitions: partitions.map(({ partition, at }) => ({
@@ -56,12 +56,12 @@ export async function listOffsets(
       })),
     }));
     const request = { replicaId: -1, isolationLevel: isolationLevels[isolation], topics, timeoutMs };
-    const answer = await leader.call(apiKey.ListOffsets, request, { timeoutMs });
-    return answer.topics.flatMap(({ name: topic, partitions }) =>
+    const response = await leader.call(apiKey.ListOffsets, request, { timeoutMs });
+    return response.topics.flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, errorCode, offset, timestamp }) => {
         return { topic, partition, errorCode, offset: Number(offset), timestampMs: Number(timestamp) };
       }),
     );
   };
-  return askLeaders(cluster, questions, ask, endsWithError);
+  return askLeaders(cluster, requests, ask, endsWithError);
 }

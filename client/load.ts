@@ -34,16 +34,16 @@ export interface ShardRates {
   readonly connections: number;
 }
 
-/** The counters of one broker. Null: it is Apache Kafka or an older Millrace. Throws KafkaError and NoAnswer. */
+/** The counters of one broker. Null: it is Apache Kafka or an older Millrace. Throws KafkaError and NoResponse. */
 export async function readLoad(
   client: Client,
   node: number,
   { withGroups = false, timeoutMs }: { readonly withGroups?: boolean; readonly timeoutMs?: number } = {},
 ): Promise<BrokerLoad | null> {
   const request = { topics: [], describeLoad: { includeGroups: withGroups } };
-  const answer = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
-  refuseError(answer.errorCode, `the load of broker ${node}`);
-  return answer.load ?? null;
+  const response = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
+  refuseError(response.errorCode, `the load of broker ${node}`);
+  return response.load ?? null;
 }
 
 /** Reads the load of brokers twice, `overMs` apart. Null for a broker that does not tell it. */

@@ -69,9 +69,9 @@ export class MetadataTopicClient implements MetadataTopic {
   }
 
   async committedImageOffset(): Promise<number> {
-    const answer = await (await this.client()).call(apiKey.DescribeQuorum, quorumRequest);
-    refuseError(answer.errorCode, 'DescribeQuorum', answer.errorMessage);
-    const { errorCode: code, errorMessage, highWatermark } = answer.topics[0]!.partitions[0]!;
+    const response = await (await this.client()).call(apiKey.DescribeQuorum, quorumRequest);
+    refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+    const { errorCode: code, errorMessage, highWatermark } = response.topics[0]!.partitions[0]!;
     // A controller that was just elected does not know its high watermark yet.
     refuseError(highWatermark < 0n && code === 0 ? errorCode.NOT_CONTROLLER : code, 'DescribeQuorum', errorMessage);
     return Number(highWatermark) - 1;

@@ -10,7 +10,7 @@ import { partitionName } from './ask-leaders.ts';
 import type { Attempts } from './attempts.ts';
 import type { KnownCluster } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
-import { KafkaError, NoAnswer, refuseError } from './errors.ts';
+import { KafkaError, NoResponse, refuseError } from './errors.ts';
 import { type Batch, type Delivery, Lane, type PendingRecord, type ProducerIdentity } from './lane.ts';
 import { partitionOfKey } from './partitioner.ts';
 
@@ -111,7 +111,7 @@ export class Producer implements AsyncDisposable {
     this.settings = { ...defaults, isIdempotent: acks === 'all', maxBatchBytes: batchBytes, ...settings };
   }
 
-  /** Resolves when the broker has the record, as `acks` says. Throws KafkaError, NoAnswer. */
+  /** Resolves when the broker has the record, as `acks` says. Throws KafkaError, NoResponse. */
   send(record: ProducerRecord): Promise<Delivery> {
     return new Promise((resolve, reject) => this.post(record, resolve, reject));
   }
@@ -119,7 +119,7 @@ export class Producer implements AsyncDisposable {
   /** As `send`, for callers with one function for all records: it costs less than a promise for each. */
   post(record: ProducerRecord, resolve: PendingRecord['resolve'], reject: PendingRecord['reject']): void {
     if (this.isClosed) {
-      reject(new NoAnswer('closed', 'the producer was closed'));
+      reject(new NoResponse('closed', 'the producer was closed'));
       return;
     }
     const entry = entryOf(record, resolve, reject);
@@ -283,9 +283,9 @@ export class Producer implements AsyncDisposable {
   private async askIdentity(): Promise<ProducerIdentity> {
     const broker = await this.cluster.anyNode();
     const request = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
-    const answer = await broker.call(apiKey.InitProducerId, request);
-    refuseError(answer.errorCode, 'a producer id');
-    return { producerId: answer.producerId, producerEpoch: answer.producerEpoch };
+    const response = await broker.call(apiKey.InitProducerId, request);
+    refuseError(response.errorCode, 'a producer id');
+    return { producerId: response.producerId, producerEpoch: response.producerEpoch };
   }
 
   private async produce(leader: number, parcels: readonly Parcel[]): Promise<void> {
@@ -307,24 +307,24 @@ export class Producer implements AsyncDisposable {
         return;
       }
       const { responses } = await broker.call(apiKey.Produce, request, { newestVersion, timeoutMs: 2 * timeoutMs });
-      const answers = new Map<string, PartitionProduceResponse>();
+      const results = new Map<string, PartitionProduceResponse>();
       for (const { name, topicId, partitionResponses } of responses) {
-        for (const each of partitionResponses) answers.set(`${name || topicId} ${each.index}`, each);
+        for (const each of partitionResponses) results.set(`${name || topicId} ${each.index}`, each);
       }
       for (const parcel of parcels) {
         const { topic, partition } = parcel.lane;
-        const answer = answers.get(`${topic} ${partition}`) ?? answers.get(`${topicIds.get(topic)} ${partition}`);
-        this.answered(parcel, answer);
+        const response = results.get(`${topic} ${partition}`) ?? results.get(`${topicIds.get(topic)} ${partition}`);
+        this.onResponse(parcel, response);
       }
     } catch (error) {
       await Promise.all(parcels.map((parcel) => this.refused(parcel, error)));
     }
   }
 
-  private answered(parcel: Parcel, answer: PartitionProduceResponse | undefined): void {
+  private onResponse(parcel: Parcel, response: PartitionProduceResponse | undefined): void {
     const { lane, batch } = parcel;
-    const code = answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR;
-    if (code === errorCode.NONE) this.delivered(parcel, Number(answer!.baseOffset));
+    const code = response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR;
+    if (code === errorCode.NONE) this.delivered(parcel, Number(response!.baseOffset));
     else if (code === errorCode.DUPLICATE_SEQUENCE_NUMBER) this.delivered(parcel, -1);
     else if (code === errorCode.MESSAGE_TOO_LARGE && batch.entries.length > 1) {
       const half = batch.entries.length >> 1;
@@ -332,7 +332,7 @@ export class Producer implements AsyncDisposable {
       lane.putBack(...parts.map((entries) => ({ ...batch, entries, bytes: null })));
       this.free(lane);
     } else {
-      void this.refused(parcel, new KafkaError(code, `partition ${partitionName(lane)}`, answer?.errorMessage));
+      void this.refused(parcel, new KafkaError(code, `partition ${partitionName(lane)}`, response?.errorMessage));
     }
   }
 
@@ -349,8 +349,8 @@ export class Producer implements AsyncDisposable {
   /** Sends the batch again later, or gives it up. */
   private async refused({ lane, batch }: Parcel, error: unknown): Promise<void> {
     const code = error instanceof KafkaError ? error.code : errorCode.NONE;
-    const isUnanswered = error instanceof NoAnswer && error.reason !== 'unreachable';
-    const isUncertain = batch.isUncertain || isUnanswered || isInDoubt.has(code);
+    const isPending = error instanceof NoResponse && error.reason !== 'unreachable';
+    const isUncertain = batch.isUncertain || isPending || isInDoubt.has(code);
     this.cluster.forgetTopic(lane.topic);
     const startsOver = isSequenceRefused.has(code) && !isUncertain;
     if (startsOver) this.forgetIdentity(lane);

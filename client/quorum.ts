@@ -4,7 +4,7 @@ import { apiKey } from '../engine/protocol/api-table.ts';
 import type { ResponseOf } from './api.ts';
 import { refuseError } from './errors.ts';
 
-type Answer = ResponseOf<typeof apiKey.DescribeQuorum>;
+type Response = ResponseOf<typeof apiKey.DescribeQuorum>;
 
 export interface QuorumMember {
   readonly id: number;
@@ -24,11 +24,11 @@ export const quorumRequest = {
 
 /** Voters, then observers, which include all nodes that are only brokers. Throws KafkaError. */
 export async function describeMembers(
-  ask: (key: typeof apiKey.DescribeQuorum, request: typeof quorumRequest) => Promise<Answer>,
+  ask: (key: typeof apiKey.DescribeQuorum, request: typeof quorumRequest) => Promise<Response>,
 ): Promise<QuorumMember[]> {
-  const answer = await ask(apiKey.DescribeQuorum, quorumRequest);
-  refuseError(answer.errorCode, 'DescribeQuorum', answer.errorMessage);
-  const partition = answer.topics[0]!.partitions[0]!;
+  const response = await ask(apiKey.DescribeQuorum, quorumRequest);
+  refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+  const partition = response.topics[0]!.partitions[0]!;
   refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const { leaderId, highWatermark, currentVoters, observers } = partition;
   // On the clock of the active controller. Version 0 has no times.

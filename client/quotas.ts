@@ -21,13 +21,13 @@ export interface EntityLimits<Limit = number> {
 
 /** Throws KafkaError. */
 export async function allQuotas(client: Client): Promise<EntityLimits[]> {
-  const answer = await client.call(
+  const response = await client.call(
     apiKey.DescribeClientQuotas,
     { components: [], strict: false },
     { controller: true },
   );
-  refuseError(answer.errorCode, 'quotas', answer.errorMessage);
-  return (answer.entries ?? []).map(({ entity, values }) => ({
+  refuseError(response.errorCode, 'quotas', response.errorMessage);
+  return (response.entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
     limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
   }));
@@ -43,6 +43,6 @@ export async function changeQuotas(
     entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
     ops: Object.entries(limits).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   }));
-  const answer = await client.call(apiKey.AlterClientQuotas, { entries, validateOnly }, { controller: true });
-  for (const each of answer.entries) refuseError(each.errorCode, 'quotas', each.errorMessage);
+  const response = await client.call(apiKey.AlterClientQuotas, { entries, validateOnly }, { controller: true });
+  for (const each of response.entries) refuseError(each.errorCode, 'quotas', each.errorMessage);
 }

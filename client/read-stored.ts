@@ -13,7 +13,7 @@ import { type DecodedRecords, type ReadRecord, readRecords } from './read-record
 const lastVersionWithNames = 12;
 const fetchBytes = 1024 * 1024;
 
-/** One Fetch. Null: the partition does not have this offset. Throws KafkaError, NoAnswer. */
+/** One Fetch. Null: the partition does not have this offset. Throws KafkaError, NoResponse. */
 export async function fetchStored(
   client: Client,
   from: TopicPartition,
@@ -27,10 +27,10 @@ export async function fetchStored(
     isolationLevel: isolationLevels.read_committed,
     topics: [{ topic: from.topic, partitions }],
   };
-  const answer = await client.call(apiKey.Fetch, request, { leaderOf: from, newestVersion: lastVersionWithNames });
+  const response = await client.call(apiKey.Fetch, request, { leaderOf: from, newestVersion: lastVersionWithNames });
   const about = `partition ${partitionName(from)} at offset ${offset}`;
-  refuseError(answer.errorCode, about);
-  const data = answer.responses[0]?.partitions[0];
+  refuseError(response.errorCode, about);
+  const data = response.responses[0]?.partitions[0];
   // A broker that throttles a client answers without partitions.
   if (data === undefined) return { records: [], nextOffset: offset };
   if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) return null;
@@ -39,10 +39,10 @@ export async function fetchStored(
 }
 
 /** How often a Fetch may bring nothing below the end: a new leader or a quota holds records back for a moment. */
-const mostEmptyFetches = 300;
+const maxEmptyFetches = 300;
 const pauseMs = 100;
 
-/** The records from `fromOffset`, or the start, up to the present end. Throws KafkaError, NoAnswer. */
+/** The records from `fromOffset`, or the start, up to the present end. Throws KafkaError, NoResponse. */
 export async function* readStored(client: Client, from: TopicPartition, fromOffset = 0): AsyncGenerator<ReadRecord> {
   const { topic, partition } = from;
   const find = async (at: 'earliest' | 'latest'): Promise<number> =>
@@ -54,7 +54,7 @@ export async function* readStored(client: Client, from: TopicPartition, fromOffs
     const next = fetched?.nextOffset ?? (await find('earliest'));
     yield* (fetched?.records ?? []).filter((record) => record.offset < end);
     empty = next > offset ? 0 : empty + 1;
-    if (empty > mostEmptyFetches) throw new KafkaError(errorCode.REQUEST_TIMED_OUT, `partition ${partitionName(from)}`);
+    if (empty > maxEmptyFetches) throw new KafkaError(errorCode.REQUEST_TIMED_OUT, `partition ${partitionName(from)}`);
     if (empty > 0) await sleep(pauseMs);
     offset = Math.max(offset, next);
   }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 import { type FetchSettings, RecordFetcher } from './fetcher.ts';
 import { type CommittedOffset, GroupMember, type GroupSettings } from './group-member.ts';
 import type { Place } from './list-offsets.ts';
@@ -103,12 +103,12 @@ export class RecordReader implements AsyncDisposable {
     return this.fetcher.positions();
   }
 
-  /** Records in the order of their partitions; none when none came in time. Throws KafkaError, NoAnswer. */
+  /** Records in the order of their partitions; none when none came in time. Throws KafkaError, NoResponse. */
   async read({
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,
   }: PollOptions = {}): Promise<ReadRecord[]> {
-    if (this.isClosed) throw new NoAnswer('closed', 'the reader was closed');
+    if (this.isClosed) throw new NoResponse('closed', 'the reader was closed');
     const endMs = performance.now() + maxWaitMs;
     this.member?.use();
     await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
@@ -138,7 +138,7 @@ export class RecordReader implements AsyncDisposable {
     else throw new RangeError(`${name} is not read by this reader`);
   }
 
-  /** Commits offsets for the group: those after the records that were read, unless others are given. Throws KafkaError, NoAnswer. */
+  /** Commits offsets for the group: those after the records that were read, unless others are given. Throws KafkaError, NoResponse. */
   async commit(offsets: readonly CommittedOffset[] = this.positions): Promise<void> {
     if (this.member === null) throw new RangeError('a reader without a group has nothing to commit to');
     this.committedAtMs = performance.now();

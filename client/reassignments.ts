@@ -21,9 +21,9 @@ export async function listReassignments(
   client: Client,
   options: { readonly timeoutMs?: number } = {},
 ): Promise<Map<string, OngoingReassignment>> {
-  const answer = await client.call(apiKey.ListPartitionReassignments, {}, { ...options, controller: true });
-  refuseError(answer.errorCode, 'ListPartitionReassignments', answer.errorMessage);
-  const all = answer.topics.flatMap(({ name: topic, partitions }) =>
+  const response = await client.call(apiKey.ListPartitionReassignments, {}, { ...options, controller: true });
+  refuseError(response.errorCode, 'ListPartitionReassignments', response.errorMessage);
+  const all = response.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map((each) => {
       const { partitionIndex: partition, replicas, addingReplicas: adding, removingReplicas: removing } = each;
       return { topic, partition, replicas, adding, removing };
@@ -53,9 +53,9 @@ export async function alterReassignments(
     return { name, partitions: places };
   });
   const request = { topics, timeoutMs: waitMs, allowReplicationFactorChange: allowsOtherFactor };
-  const answer = await client.call(apiKey.AlterPartitionReassignments, request, { controller: true });
-  refuseError(answer.errorCode, 'AlterPartitionReassignments', answer.errorMessage);
-  return answer.responses.flatMap(({ name: topic, partitions: own }) =>
+  const response = await client.call(apiKey.AlterPartitionReassignments, request, { controller: true });
+  refuseError(response.errorCode, 'AlterPartitionReassignments', response.errorMessage);
+  return response.responses.flatMap(({ name: topic, partitions: own }) =>
     own.flatMap(({ partitionIndex: partition, errorCode: code, errorMessage: text }) =>
       code === 0 ? [] : { topic, partition, text: text ?? errorMessage(code) },
     ),

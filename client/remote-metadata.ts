@@ -1,7 +1,7 @@
 /** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { Catalogue } from '../engine/remote/catalogue.ts';
+import { Catalog } from '../engine/remote/catalogue.ts';
 import {
   decodeRemoteEvent,
   encodeRemoteEvent,
@@ -22,27 +22,27 @@ export async function remoteMetadataPartitions(client: Client): Promise<number> 
 }
 
 /**
- * All segments as of the call; none if the cluster has never tiered. Throws KafkaError, NoAnswer, and ProtocolError for
+ * All segments as of the call; none if the cluster has never tiered. Throws KafkaError, NoResponse, and ProtocolError for
  * a record that is no event.
  */
-export async function readCatalogue(client: Client): Promise<Catalogue> {
-  const catalogue = new Catalogue();
+export async function readCatalog(client: Client): Promise<Catalog> {
+  const catalog = new Catalog();
   const partitions = Array.from({ length: await remoteMetadataPartitions(client) }, (_, partition) => partition);
-  if (partitions.length === 0) return catalogue;
+  if (partitions.length === 0) return catalog;
   const offsetsAt = (at: 'earliest' | 'latest') =>
     client.admin.offsets(partitions.map((partition) => ({ topic, partition, at })));
   const starts = await offsetsAt('earliest');
   const ends = new Map((await offsetsAt('latest')).map(({ partition, offset }) => [partition, offset]));
   const isUnread = ({ partition, offset }: { partition: number; offset: number }) => offset < ends.get(partition)!;
   const unread = starts.filter(isUnread).map(({ partition, offset }) => ({ topic, partition, from: offset }));
-  if (unread.length === 0) return catalogue;
+  if (unread.length === 0) return catalog;
   await using reader = client.reader({ partitions: unread, outOfRange: null, fetchWaitMs: 50 });
   do {
     for (const { value, offset } of await reader.read({ maxRecords: 10_000 })) {
-      if (value !== null) catalogue.replay(decodeRemoteEvent(value), offset);
+      if (value !== null) catalog.replay(decodeRemoteEvent(value), offset);
     }
   } while (reader.positions.length < unread.length || reader.positions.some(isUnread));
-  return catalogue;
+  return catalog;
 }
 
 /**

@@ -20,9 +20,9 @@ export async function describeCredentials(
   target: Target = {},
 ): Promise<ScramUserDescription[]> {
   const users = user === undefined ? null : [{ name: user }];
-  const answer = await client.call(apiKey.DescribeUserScramCredentials, { users }, target);
-  refuseError(answer.errorCode, 'DescribeUserScramCredentials', answer.errorMessage);
-  return answer.results.flatMap((result) => {
+  const response = await client.call(apiKey.DescribeUserScramCredentials, { users }, target);
+  refuseError(response.errorCode, 'DescribeUserScramCredentials', response.errorMessage);
+  return response.results.flatMap((result) => {
     if (result.errorCode === errorCode.RESOURCE_NOT_FOUND) return [];
     refuseError(result.errorCode, `user ${result.user}`, result.errorMessage);
     const credentials = result.credentialInfos.map(({ mechanism: number, iterations }) => {
@@ -50,7 +50,7 @@ export async function alterCredentials(
   { set = [], remove = [] }: CredentialChanges,
 ): Promise<void> {
   const upsertions = await Promise.all(
-    set.map(async ({ mechanism, password, iterations = scramIterations.least }) => {
+    set.map(async ({ mechanism, password, iterations = scramIterations.min }) => {
       const salted = await saltPassword(digests, mechanism, password, iterations);
       return { name: user, mechanism: mechanism.number, ...salted };
     }),

@@ -19,16 +19,18 @@ export interface ConnectSettings {
   /** How long a topic's leaders are taken for known while nothing contradicts. */
   readonly metadataMaxAgeMs?: number;
   /** A larger answer ends its connection. */
-  readonly maxAnswerBytes?: number;
+  readonly maxResponseBytes?: number;
   /** Connections use TLS, with these certificates. They are read when the first connection is made. */
   readonly tls?: (() => Promise<TlsMaterial>) | undefined;
   /** Connections log in with SASL: engine/security/sasl/sasl-clients.ts makes this from a configuration. */
-  readonly logIn?: SaslClients | undefined;
+  readonly authenticate?: SaslClients | undefined;
   /** The signed address of the caller that a node's gateway connects for: engine/security/forwarded-address.ts. */
   readonly forwardedAddress?: Uint8Array;
 }
 
-export type ClientSettings = Required<Omit<ConnectSettings, 'bootstrap' | 'bootstrapControllers' | 'tls' | 'logIn'>>;
+export type ClientSettings = Required<
+  Omit<ConnectSettings, 'bootstrap' | 'bootstrapControllers' | 'tls' | 'authenticate'>
+>;
 
 /** Those of Apache Kafka's clients, but for the size of answers, which they do not limit. */
 export const defaultSettings: ClientSettings = {
@@ -39,6 +41,6 @@ export const defaultSettings: ClientSettings = {
   retryBackoffMs: 100,
   retryBackoffMaxMs: 1000,
   metadataMaxAgeMs: 300_000,
-  maxAnswerBytes: 256 * 1024 * 1024,
+  maxResponseBytes: 256 * 1024 * 1024,
   forwardedAddress: emptyBytes,
 };

@@ -12,8 +12,8 @@ import { findCoordinator, type GroupDescription, partitionsOf } from './groups.t
 /** A share group, in the shape of other groups. Throws KafkaError. */
 export async function describeShareGroup(client: Client, group: string): Promise<GroupDescription> {
   const coordinator = await findCoordinator(client, group);
-  const answer = await client.call(apiKey.ShareGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
-  const [found] = answer.groups;
+  const response = await client.call(apiKey.ShareGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
+  const [found] = response.groups;
   refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
   const { groupState: state, assignorName: assignor, groupEpoch: epoch, assignmentEpoch: targetEpoch } = found!;
   const members = found!.members.map(({ memberId, clientId, clientHost, memberEpoch, assignment }) => ({
@@ -40,9 +40,14 @@ export interface ShareOffset extends TopicPartition {
 /** By topic and partition; nothing for a group that does not exist. Throws KafkaError. */
 export async function shareGroupOffsets(client: Client, group: string): Promise<ShareOffset[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
-  const [answer] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } })).groups;
-  refuseError(answer?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`, answer?.errorMessage);
-  return shareOffsetsIn(answer!);
+  const [response] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } }))
+    .groups;
+  refuseError(
+    response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR,
+    `offsets of group ${group}`,
+    response?.errorMessage,
+  );
+  return shareOffsetsIn(response!);
 }
 
 export function shareOffsetsIn({ topics }: DescribeShareGroupOffsetsResponseGroup): ShareOffset[] {
@@ -70,9 +75,9 @@ export async function setShareGroupOffsets(
     partitions: own.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: BigInt(offset) })),
   }));
   const options = { coordinatorOf: { group }, isRepeatable: true };
-  const answer = await client.call(apiKey.AlterShareGroupOffsets, { groupId: group, topics }, options);
-  refuseError(answer.errorCode, `group ${group}`, answer.errorMessage);
-  for (const { topicName, partitions } of answer.responses) {
+  const response = await client.call(apiKey.AlterShareGroupOffsets, { groupId: group, topics }, options);
+  refuseError(response.errorCode, `group ${group}`, response.errorMessage);
+  for (const { topicName, partitions } of response.responses) {
     for (const each of partitions)
       refuseError(each.errorCode, `${topicName}-${each.partitionIndex}`, each.errorMessage);
   }
@@ -85,9 +90,9 @@ export async function deleteShareGroupOffsets(
   topics: readonly string[],
 ): Promise<Map<string, KafkaError>> {
   const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
-  const answer = await client.call(apiKey.DeleteShareGroupOffsets, request, { coordinatorOf: { group } });
-  refuseError(answer.errorCode, `group ${group}`, answer.errorMessage);
-  const refused = answer.responses.filter(({ errorCode: code }) => code !== errorCode.NONE);
+  const response = await client.call(apiKey.DeleteShareGroupOffsets, request, { coordinatorOf: { group } });
+  refuseError(response.errorCode, `group ${group}`, response.errorMessage);
+  const refused = response.responses.filter(({ errorCode: code }) => code !== errorCode.NONE);
   return new Map(
     refused.map((each) => [
       each.topicName,

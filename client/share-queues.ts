@@ -53,9 +53,9 @@ export async function shareQueues(client: Client, group: string): Promise<Partit
 }
 
 /** A topic that is gone and a leader that is away leave their counts unknown, and the others are still shown. */
-async function orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
+async function orNothing<T>(response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (isError(error)) return undefined;
     throw error;
@@ -71,9 +71,9 @@ async function askLeader(
 ): Promise<(readonly [string, LeaderReport])[]> {
   const topics = [{ topicId, partitions: places.map(({ partition }) => ({ partitionIndex: partition })) }];
   const request = { groupId, memberId: '', shareSessionEpoch: 0, topics, describeProgress: true as const };
-  const answer = await client.call(apiKey.ShareAcknowledge, request, { node, timeoutMs: leaderTimeoutMs });
-  const told = answer.responses.flatMap(({ partitions }) => partitions).filter((each) => each.errorCode === 0);
-  if (answer.errorCode !== errorCode.NONE) return [];
+  const response = await client.call(apiKey.ShareAcknowledge, request, { node, timeoutMs: leaderTimeoutMs });
+  const told = response.responses.flatMap(({ partitions }) => partitions).filter((each) => each.errorCode === 0);
+  if (response.errorCode !== errorCode.NONE) return [];
   // The ends are asked for afterwards, so that no record is locked beyond them.
   const { topic } = places[0]!;
   const ends = await client.admin.offsets(

@@ -4,13 +4,13 @@ import type { TierStatus } from '../engine/protocol/tier-report.ts';
 import type { Client } from './client.ts';
 import { KafkaError, refuseError } from './errors.ts';
 
-/** Null: the broker has tiered storage off, or is Apache Kafka's. Throws KafkaError and NoAnswer. */
+/** Null: the broker has tiered storage off, or is Apache Kafka's. Throws KafkaError and NoResponse. */
 export async function readTierStatus(client: Client, node: number, timeoutMs?: number): Promise<TierStatus | null> {
   const request = { topics: [], describeTierStatus: true as const };
-  const answer = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
+  const response = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
   const about = `tiered storage of broker ${node}`;
-  refuseError(answer.errorCode, about);
-  const status = answer.tierStatus ?? null;
+  refuseError(response.errorCode, about);
+  const status = response.tierStatus ?? null;
   if (status === 'silent') throw new KafkaError(errorCode.REQUEST_TIMED_OUT, about, 'its thread does not answer');
   return status;
 }

@@ -18,13 +18,13 @@ export interface PlacedRecord extends TopicPartition {
 }
 
 /** A topic did not take its records. Nothing of the transaction was committed. */
-export interface TopicRefusal {
+export interface TopicRejection {
   readonly topic: string;
   readonly error: KafkaError;
 }
 
 /** After these errors it is certain that the batch was not appended, so its sequence numbers are still free. */
-const refusals: ReadonlySet<number> = new Set([
+const errors: ReadonlySet<number> = new Set([
   errorCode.MESSAGE_TOO_LARGE,
   errorCode.RECORD_LIST_TOO_LARGE,
   errorCode.INVALID_RECORD,
@@ -44,7 +44,7 @@ const encoder = new TextEncoder();
 
 /**
  * Writes small sets of records, each wholly or not at all. It is for commands, not for throughput: one request at a
- * time, and one batch for each partition of a set. Throws KafkaError, NoAnswer.
+ * time, and one batch for each partition of a set. Throws KafkaError, NoResponse.
  */
 export class TransactionWriter {
   private readonly client: Client;
@@ -66,22 +66,22 @@ export class TransactionWriter {
   begin(): Promise<void> {
     const request = { transactionalId: this.transactionalId, transactionTimeoutMs };
     return this.whenFree(async () => {
-      const answer = await this.client.call(apiKey.InitProducerId, request, this.toCoordinator);
-      this.producerId = answer.producerId;
-      this.producerEpoch = answer.producerEpoch;
+      const response = await this.client.call(apiKey.InitProducerId, request, this.toCoordinator);
+      this.producerId = response.producerId;
+      this.producerEpoch = response.producerEpoch;
       this.sequences.clear();
-      return answer.errorCode;
+      return response.errorCode;
     });
   }
 
   /** After an error the writer must `begin` again. */
   async commit(records: readonly PlacedRecord[]): Promise<void> {
-    const refusal = await this.tryCommit(records);
-    if (refusal !== null) throw refusal.error;
+    const error = await this.tryCommit(records);
+    if (error !== null) throw error.error;
   }
 
   /** As `commit`, but after a refusal the writer goes on without `begin`, which would stop a later writer. */
-  async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRefusal | null> {
+  async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRejection | null> {
     if (records.length === 0) return null;
     const batches = [...Map.groupBy(records, partitionName).values()];
     const notAdded = await this.addPartitions(batches.map(([first]) => first!));
@@ -92,7 +92,7 @@ export class TransactionWriter {
       } catch (error) {
         // Readers need not wait for the time-out. If this fails as well, the first error is the one to tell.
         const [aborted] = await Promise.allSettled([this.end(false)]);
-        if (aborted.status === 'rejected' || !(error instanceof KafkaError && refusals.has(error.code))) throw error;
+        if (aborted.status === 'rejected' || !(error instanceof KafkaError && errors.has(error.code))) throw error;
         return { topic: batch[0]!.topic, error };
       }
     }
@@ -100,7 +100,7 @@ export class TransactionWriter {
     return null;
   }
 
-  private async addPartitions(partitions: readonly TopicPartition[]): Promise<TopicRefusal | null> {
+  private async addPartitions(partitions: readonly TopicPartition[]): Promise<TopicRejection | null> {
     const request = {
       v3AndBelowTransactionalId: this.transactionalId,
       v3AndBelowProducerId: this.producerId,
@@ -113,8 +113,8 @@ export class TransactionWriter {
     let failed: { readonly topic: string; readonly code: number } | undefined;
     try {
       await this.whenFree(async () => {
-        const answer = await this.client.call(apiKey.AddPartitionsToTxn, request, options);
-        const results = answer.resultsByTopicV3AndBelow.flatMap(({ name: topic, resultsByPartition }) =>
+        const response = await this.client.call(apiKey.AddPartitionsToTxn, request, options);
+        const results = response.resultsByTopicV3AndBelow.flatMap(({ name: topic, resultsByPartition }) =>
           resultsByPartition.map(({ partitionErrorCode: code }) => ({ topic, code })),
         );
         failed = results.find(({ code }) => code !== 0 && code !== errorCode.OPERATION_NOT_ATTEMPTED);
@@ -122,7 +122,7 @@ export class TransactionWriter {
       });
       return null;
     } catch (error) {
-      if (!(error instanceof KafkaError) || error.code !== failed?.code || !refusals.has(error.code)) throw error;
+      if (!(error instanceof KafkaError) || error.code !== failed?.code || !errors.has(error.code)) throw error;
       return { topic: failed.topic, error: new KafkaError(error.code, `topic ${failed.topic}`) };
     }
   }
@@ -142,8 +142,8 @@ export class TransactionWriter {
     const topicData = [{ name: topic, partitionData: [{ index: partition, records: batch }] }];
     const request = { transactionalId, acks: -1, timeoutMs: requestWaitMs, topicData };
     const options = { leaderOf: { topic, partition }, newestVersion: versions.produce, isRepeatable: true };
-    const answer = await this.client.call(apiKey.Produce, request, options);
-    const result = answer.responses[0]?.partitionResponses[0];
+    const response = await this.client.call(apiKey.Produce, request, options);
+    const result = response.responses[0]?.partitionResponses[0];
     refuseError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${name}`, result?.errorMessage);
     this.sequences.set(name, baseSequence + records.length);
   }

@@ -2,7 +2,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 import { listReassignments, type OngoingReassignment } from './reassignments.ts';
 
 const timeoutMs = 5000;
@@ -30,7 +30,7 @@ async function visibleReassignments(client: Client): Promise<Map<string, Ongoing
   } catch (error) {
     const isRefused =
       error instanceof KafkaError && (error.isRetriable || error.code === errorCode.CLUSTER_AUTHORIZATION_FAILED);
-    if (isRefused || error instanceof NoAnswer) return undefined;
+    if (isRefused || error instanceof NoResponse) return undefined;
     throw error;
   }
 }

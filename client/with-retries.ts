@@ -1,7 +1,7 @@
 /** Retries of whole operations. `Attempts` retries single requests, within the client's own timeout. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { KafkaError, NoAnswer } from './errors.ts';
+import { KafkaError, NoResponse } from './errors.ts';
 
 /** Enough for an election, and for a follower to leave the ISR. */
 export const defaultRetryTimeoutMs = 120_000;
@@ -17,7 +17,7 @@ export interface RetryOptions {
 
 /** Whether an idempotent request that failed with this error may succeed once the cluster has settled. */
 export function isRetriable(error: unknown, fatalCodes: readonly number[] = []): boolean {
-  if (!(error instanceof KafkaError)) return error instanceof NoAnswer && error.isCutOff;
+  if (!(error instanceof KafkaError)) return error instanceof NoResponse && error.isCutOff;
   return (error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE) && !fatalCodes.includes(error.code);
 }
 

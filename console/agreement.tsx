@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-interface Question {
+interface Request {
   readonly title: string;
   /** What will happen. */
   readonly children?: ComponentChildren;
@@ -9,31 +9,31 @@ interface Question {
   readonly action: string;
 }
 
-interface OpenQuestion extends Question {
-  readonly answer: (isAgreed: boolean) => void;
+interface OpenRequest extends Request {
+  readonly respond: (isAgreed: boolean) => void;
 }
 
-let show: (question: OpenQuestion) => void;
+let show: (request: OpenRequest) => void;
 
 /** Shows what an action will do, and resolves to whether the user agrees. */
-export function agreed(question: Question): Promise<boolean> {
-  return new Promise((answer) => show({ ...question, answer }));
+export function agreed(request: Request): Promise<boolean> {
+  return new Promise((respond) => show({ ...request, respond }));
 }
 
 /** The place of the questions in the page. */
-export function Questions() {
-  const [question, setQuestion] = useState<OpenQuestion>();
+export function ShardRequests() {
+  const [request, setRequest] = useState<OpenRequest>();
   const place = useRef<HTMLDialogElement>(null);
-  show = setQuestion;
+  show = setRequest;
   useEffect(() => {
-    if (question !== undefined) place.current!.showModal();
-  }, [question]);
-  if (question === undefined) return null;
-  const { title, children, action, answer } = question;
+    if (request !== undefined) place.current!.showModal();
+  }, [request]);
+  if (request === undefined) return null;
+  const { title, children, action, respond } = request;
   const closed = (): void => {
     const isAgreed = place.current!.returnValue === 'yes';
-    setQuestion(undefined);
-    answer(isAgreed);
+    setRequest(undefined);
+    respond(isAgreed);
   };
   return (
     <dialog ref={place} aria-labelledby="question" onClose={closed}>

@@ -1,30 +1,30 @@
 /** Requests to the server that this page came from. */
 import { path } from './addresses.ts';
 import { readJson, writeJson } from './json-text.ts';
-import { Refusal } from './refusal.ts';
+import { Rejection } from './refusal.ts';
 
-export async function ask<Answer>(path: string, method = 'GET', body?: unknown): Promise<Answer> {
-  const answer = await fetch(path, {
+export async function ask<Response>(path: string, method = 'GET', body?: unknown): Promise<Response> {
+  const response = await fetch(path, {
     method,
     ...(body !== undefined && { headers: { 'Content-Type': 'application/json' }, body: writeJson(body) }),
   });
-  const text = await answer.text();
-  if (answer.status === 401) logInAgain(answer);
-  if (!answer.ok) throw refusalOf(answer, text);
-  return (text === '' ? undefined : readJson(text)) as Answer;
+  const text = await response.text();
+  if (response.status === 401) reauthenticate(response);
+  if (!response.ok) throw errorOf(response, text);
+  return (text === '' ? undefined : readJson(text)) as Response;
 }
 
 /** For names and passwords the browser asks by itself. */
-function logInAgain({ headers }: Response): void {
+function reauthenticate({ headers }: Response): void {
   if (!/^Bearer/i.test(headers.get('www-authenticate') ?? '')) return;
   location.assign(`/log-in?${new URLSearchParams({ next: location.pathname + location.hash })}`);
 }
 
 /** A proxy in front may answer with a page. */
-function refusalOf({ status, statusText, headers }: Response, text: string): Refusal {
+function errorOf({ status, statusText, headers }: Response, text: string): Rejection {
   const isJson = headers.get('content-type')?.includes('json') ?? false;
   const { error_code: code, message } = isJson ? JSON.parse(text) : {};
-  return new Refusal(code ?? status, message ?? `${status} ${statusText}`);
+  return new Rejection(code ?? status, message ?? `${status} ${statusText}`);
 }
 
 let cluster: Promise<string> | undefined;

@@ -10,7 +10,7 @@ export interface Line {
   readonly values: readonly (number | null)[];
 }
 
-const colours = ['#0d9488', '#d97706', '#7c3aed', '#2563eb', '#db2777', '#65a30d', '#dc2626', '#64748b'];
+const colors = ['#0d9488', '#d97706', '#7c3aed', '#2563eb', '#db2777', '#65a30d', '#dc2626', '#64748b'];
 const heightPx = 180;
 
 interface ChartProps {
@@ -42,7 +42,7 @@ export function Chart({ title, atMs, lines, show, sync, isStepped = false }: Cha
         height: heightPx,
         cursor: { y: false, ...(sync !== undefined && { sync: { key: sync } }) },
         // Small values get no steps of half a record.
-        scales: { y: { range: (_, __, most) => [0, Math.max(most * 1.05, 1)] } },
+        scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.05, 1)] } },
         axes: [
           { ...axis, values: hours },
           { ...axis, size: 72, values: (_, splits) => splits.map(show) },
@@ -51,7 +51,7 @@ export function Chart({ title, atMs, lines, show, sync, isStepped = false }: Cha
           { value: (_: uPlot, seconds: number | null) => (seconds === null ? '' : time(seconds * 1000).slice(0, 19)) },
           ...lines.map(({ name }, index) => ({
             label: name,
-            stroke: colours[index % colours.length]!,
+            stroke: colors[index % colors.length]!,
             width: 2,
             value: (_: uPlot, value: number | null) => (value === null ? '' : show(value)),
             ...stepped,

@@ -19,9 +19,9 @@ export function useData<Value>(load: () => Promise<Value>, keys: readonly unknow
     let timer: ReturnType<typeof setTimeout> | undefined;
     const run = async (): Promise<void> => {
       try {
-        const answer = await load();
+        const response = await load();
         if (!isCurrent) return;
-        setValue(() => answer);
+        setValue(() => response);
         setProblem('');
       } catch (error) {
         if (isCurrent) setProblem((error as Error).message);

@@ -7,11 +7,11 @@ export interface DifferentLine {
  * For texts with more lines than this, only the whole texts are shown, because the table grows with the product of
  * both.
  */
-const mostCells = 4_000_000;
+const maxCells = 4_000_000;
 
 /** Compares the lines of two texts, with as few added and removed lines as possible. */
 export function differences(before: readonly string[], now: readonly string[]): DifferentLine[] {
-  if (before.length * now.length > mostCells) return now.map((line) => ({ kind: 'same', line }));
+  if (before.length * now.length > maxCells) return now.map((line) => ({ kind: 'same', line }));
   // The number of common lines from here to the end.
   const common = Array.from({ length: before.length + 1 }, () => new Uint32Array(now.length + 1));
   for (let i = before.length - 1; i >= 0; i--) {

@@ -1,6 +1,6 @@
 import { render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { Questions } from './agreement.tsx';
+import { ShardRequests } from './agreement.tsx';
 import { ask } from './api.ts';
 import { anybody, type Caller, CallerContext, User } from './caller.tsx';
 import { useData } from './data.ts';
@@ -76,7 +76,7 @@ function App() {
         <User />
       </nav>
       <main>{pageOf(kind, name, part)}</main>
-      <Questions />
+      <ShardRequests />
     </CallerContext.Provider>
   );
 }

@@ -1,5 +1,5 @@
 /** The server's answer to a request that it does not carry out. */
-export class Refusal extends Error {
+export class Rejection extends Error {
   readonly code: number;
 
   constructor(code: number, message: string) {

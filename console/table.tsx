@@ -70,7 +70,7 @@ const rowsAtOnce = 100;
 export function List<Row>({ columns, rows, textOf, empty, children }: ListProps<Row>) {
   const [wanted, setWanted] = useState('');
   const [order, setOrder] = useState({ column: 0, isFalling: false });
-  const [most, setMost] = useState(rowsAtOnce);
+  const [max, setMax] = useState(rowsAtOnce);
   if (rows === undefined) return <Loading />;
   const found = rows.filter((row) => textOf(row).toLowerCase().includes(wanted.trim().toLowerCase()));
   const sorted = inOrder(found, columns[order.column]!.by, order.isFalling);
@@ -84,7 +84,7 @@ export function List<Row>({ columns, rows, textOf, empty, children }: ListProps<
             value={wanted}
             onInput={({ currentTarget }) => {
               setWanted(currentTarget.value);
-              setMost(rowsAtOnce);
+              setMax(rowsAtOnce);
             }}
           />
         </label>
@@ -97,7 +97,7 @@ export function List<Row>({ columns, rows, textOf, empty, children }: ListProps<
           <table class="list">
             <Heads columns={columns} sample={found[0]!} order={order} setOrder={setOrder} />
             <tbody>
-              {sorted.slice(0, most).map((row) => (
+              {sorted.slice(0, max).map((row) => (
                 <tr key={textOf(row)}>
                   {columns.map(({ head, cell, by }) => (
                     <td key={head} class={typeof by(row) === 'number' ? 'number' : ''}>
@@ -110,12 +110,12 @@ export function List<Row>({ columns, rows, textOf, empty, children }: ListProps<
           </table>
         </div>
       )}
-      {found.length > most && (
+      {found.length > max && (
         <p>
-          <button type="button" onClick={() => setMost(most + rowsAtOnce)}>
+          <button type="button" onClick={() => setMax(max + rowsAtOnce)}>
             Show more
           </button>{' '}
-          <span class="soft">{count(found.length - most)} are left</span>
+          <span class="soft">{count(found.length - max)} are left</span>
         </p>
       )}
     </>

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 const sharedMemory = '/dev/shm';
 /** Containers often have 64 MB there, which a test may fill. */
-const leastFreeBytes = 512 * 1024 * 1024;
+const minFreeBytes = 512 * 1024 * 1024;
 const removal = { recursive: true, force: true, maxRetries: 20, retryDelay: 5 } as const;
 
 /** Homes without a running node, which would remove its home when this process ends. */
@@ -21,7 +21,7 @@ function hasRoomInMemory(): boolean {
   try {
     accessSync(sharedMemory, constants.W_OK);
     const { bavail, bsize } = statfsSync(sharedMemory);
-    return bavail * bsize >= leastFreeBytes;
+    return bavail * bsize >= minFreeBytes;
   } catch {
     // Only Linux has it.
     return false;

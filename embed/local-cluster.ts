@@ -9,7 +9,7 @@ import { directoryOf, embeddedProperties, givenProperties, type NodePlace } from
 import { createTopics, everyNodeKnows, groupIsStable, produce, readTopic } from './talk.ts';
 import type { Broker, ClusterOptions, GroupOptions, NewRecord, ReadOptions, StoredRecord, Topics } from './types.ts';
 
-const mostNodes = 16;
+const maxNodes = 16;
 /** A Node before 24.19 cannot hold a port: between its choice and its use another process may take it. */
 const portTries = 5;
 
@@ -27,8 +27,8 @@ export class EmbeddedCluster implements Broker {
   static async start(options: ClusterOptions): Promise<EmbeddedCluster> {
     checkOptions(options);
     const { nodes = 3, port, topics = {} } = options;
-    if (!Number.isInteger(nodes) || nodes < 1 || nodes > mostNodes) {
-      throw new RangeError(`nodes: a number from 1 to ${mostNodes} is expected, not ${nodes}`);
+    if (!Number.isInteger(nodes) || nodes < 1 || nodes > maxNodes) {
+      throw new RangeError(`nodes: a number from 1 to ${maxNodes} is expected, not ${nodes}`);
     }
     const home = options.directory === undefined ? newHome() : null;
     for (let tries = 1; ; tries++) {

@@ -71,7 +71,7 @@ export class NodeProcess {
 
   private async order<Kind extends EmbeddedReport['kind']>(
     order: EmbeddedOrder,
-    answer: Kind,
+    response: Kind,
   ): Promise<Extract<EmbeddedReport, { kind: Kind }>> {
     const { child } = this;
     this.send(order);
@@ -80,7 +80,7 @@ export class NodeProcess {
     });
     const [report] = (await Promise.race([once(child, 'message'), ended])) as [EmbeddedReport];
     if (report.kind === 'refused') throw new RefusedStart(report.reason, report.isPortTaken);
-    if (report.kind !== answer) throw new Error(`the node said ${report.kind} in place of ${answer}`);
+    if (report.kind !== response) throw new Error(`the node said ${report.kind} in place of ${response}`);
     return report as Extract<EmbeddedReport, { kind: Kind }>;
   }
 

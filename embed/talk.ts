@@ -72,11 +72,11 @@ export async function everyNodeKnows(nodes: readonly ClusterNode[], topics: read
       await using client = await connected(address);
       await waitUntil(async () => {
         const known = topics.map((name) => ({ name }));
-        const answer = await client.call(apiKey.Metadata, { topics: known }, { node: id });
-        const ids = answer.brokers.map(({ nodeId }) => nodeId);
+        const response = await client.call(apiKey.Metadata, { topics: known }, { node: id });
+        const ids = response.brokers.map(({ nodeId }) => nodeId);
         const absent = expected.find((each) => !ids.includes(each.id));
         if (absent !== undefined) return `node ${id} does not know node ${absent.id}`;
-        const unready = answer.topics.find(
+        const unready = response.topics.find(
           (topic) => topic.errorCode !== 0 || topic.partitions.some((p) => p.leaderId < 0),
         );
         return unready && `node ${id} does not know the leaders of topic ${unready.name}`;

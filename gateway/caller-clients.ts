@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import { type Client, connect } from '../client/client.ts';
 import type { Producer } from '../client/producer.ts';
 import {
+  authenticateWith,
   type CallerConnection,
   type CallerSettings,
   connectCaller,
   credentialsText,
   isRefused,
-  logInWith,
-  unauthorised,
+  unauthorized,
 } from './caller-connections.ts';
 import { Caller } from './http/caller.ts';
 import type { LastingClient } from './rest/v2/consumers.ts';
@@ -16,7 +16,7 @@ import type { LastingClient } from './rest/v2/consumers.ts';
 interface Session {
   readonly key: string;
   readonly connection: Promise<CallerConnection>;
-  isLoggedIn: boolean;
+  isAuthenticated: boolean;
   producer: Producer | null;
   /** The number of open requests that use it. */
   uses: number;
@@ -28,12 +28,12 @@ interface Session {
 export interface SessionLimits {
   /** A session that no request uses for this long is closed. */
   readonly idleMs: number;
-  readonly mostSessions: number;
+  readonly maxSessions: number;
   /** After this time a caller logs in again, because its password may be changed or its token revoked. */
   readonly checkMs: number;
 }
 
-const usualLimits: SessionLimits = { idleMs: 10 * 60_000, mostSessions: 200, checkMs: 60_000 };
+const usualLimits: SessionLimits = { idleMs: 10 * 60_000, maxSessions: 200, checkMs: 60_000 };
 
 /**
  * Clients of the cluster in the names of callers, so that the brokers decide what each caller may do. A caller's client
@@ -61,9 +61,9 @@ export class CallerClients implements AsyncDisposable {
   async lastingClient(): Promise<LastingClient> {
     const { settings, mechanism } = await this.session().connection;
     let { authorization } = currentCaller();
-    const logIn = mechanism === null ? undefined : () => logInWith(mechanism, authorization)();
+    const login = mechanism === null ? undefined : () => authenticateWith(mechanism, authorization)();
     return {
-      client: await connect({ ...settings, logIn }),
+      client: await connect({ ...settings, authenticate: login }),
       address: this.forwardedAddress,
       renew: () => {
         authorization = currentCaller().authorization;
@@ -78,13 +78,13 @@ export class CallerClients implements AsyncDisposable {
 
   /** Throws HttpError if callers have to log in, and the current one cannot. */
   async admit(): Promise<void> {
-    if (!this.haveToLogIn) return;
+    if (!this.mustAuthenticate) return;
     const session = this.session();
     await session.connection;
     if (performance.now() - session.checkedAtMs > this.limits.checkMs) await this.checkAgain(session);
   }
 
-  get haveToLogIn(): boolean {
+  get mustAuthenticate(): boolean {
     return this.settings.mechanisms.length > 0;
   }
 
@@ -96,25 +96,33 @@ export class CallerClients implements AsyncDisposable {
   }
 
   private session(): Session {
-    const header = this.haveToLogIn ? currentCaller().authorization : null;
+    const header = this.mustAuthenticate ? currentCaller().authorization : null;
     // Only a hash is kept, no password.
     const key = createHash('sha256').update(`${this.forwardedAddress} ${header}`).digest('hex');
     const known = this.sessions.get(key);
     if (known !== undefined) return inUse(known);
     const connection = connectCaller(this.settings, currentCaller()).then(
       (connected) => {
-        session.isLoggedIn = true;
+        session.isAuthenticated = true;
         this.closeOldest();
         return connected;
       },
       (error) => {
         if (this.sessions.get(key) === session) this.sessions.delete(key);
-        throw isRefused(error) ? unauthorised(`the cluster refuses ${credentialsText(header)}`) : error;
+        throw isRefused(error) ? unauthorized(`the cluster refuses ${credentialsText(header)}`) : error;
       },
     );
     const nowMs = performance.now();
     const times = { usedAtMs: nowMs, checkedAtMs: nowMs };
-    const session: Session = { key, connection, isLoggedIn: false, producer: null, uses: 0, ...times, check: null };
+    const session: Session = {
+      key,
+      connection,
+      isAuthenticated: false,
+      producer: null,
+      uses: 0,
+      ...times,
+      check: null,
+    };
     this.sessions.set(key, session);
     return inUse(session);
   }
@@ -130,7 +138,7 @@ export class CallerClients implements AsyncDisposable {
         (error: unknown) => {
           if (!isRefused(error)) return;
           this.close(session.key, session);
-          throw unauthorised(`the cluster refuses ${credentialsText(currentCaller().authorization)} now`);
+          throw unauthorized(`the cluster refuses ${credentialsText(currentCaller().authorization)} now`);
         },
       )
       .finally(() => {
@@ -151,8 +159,8 @@ export class CallerClients implements AsyncDisposable {
    * nobody out.
    */
   private closeOldest(): void {
-    const all = [...this.sessions].filter(([, { isLoggedIn }]) => isLoggedIn);
-    if (all.length <= this.limits.mostSessions) return;
+    const all = [...this.sessions].filter(([, { isAuthenticated }]) => isAuthenticated);
+    if (all.length <= this.limits.maxSessions) return;
     const unused = all.filter(([, { uses }]) => uses === 0);
     const [oldest] = unused.sort(([, a], [, b]) => a.usedAtMs - b.usedAtMs);
     if (oldest !== undefined) this.close(...oldest);

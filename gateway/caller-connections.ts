@@ -20,7 +20,7 @@ export interface CallerSettings extends CallerListener {
   /** Names a caller's address to brokers. Only a node's own gateway can sign that. */
   readonly forward?: (address: string) => Uint8Array;
   /** Set if the cluster has no listener that callers can use: the reason. */
-  readonly refusal?: string;
+  readonly error?: string;
 }
 
 export interface CallerConnection {
@@ -38,17 +38,17 @@ const withPassword = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'];
  * credentials that the cluster could check, and KafkaError if it refuses them.
  */
 export async function connectCaller(
-  { otherListeners = [], forward, refusal, ...first }: CallerSettings,
+  { otherListeners = [], forward, error, ...first }: CallerSettings,
   caller: Pick<Caller, 'authorization' | 'address'>,
 ): Promise<CallerConnection> {
-  if (refusal !== undefined) throw new HttpError(40301, refusal);
+  if (error !== undefined) throw new HttpError(40301, error);
   // A caller without an address has disconnected, and must not get the gateway's address instead.
   if (forward !== undefined && caller.address === null) throw new HttpError(400, 'the connection was closed');
   const forwarded = forward === undefined ? {} : { forwardedAddress: forward(caller.address!) };
   const ways = [first, ...otherListeners].flatMap(({ mechanisms, ...listener }) =>
     usableMechanisms(mechanisms, caller.authorization).map((mechanism) => {
-      const logIn = mechanism === null ? undefined : logInWith(mechanism, caller.authorization);
-      return { mechanism, settings: { ...listener, ...forwarded, logIn } };
+      const login = mechanism === null ? undefined : authenticateWith(mechanism, caller.authorization);
+      return { mechanism, settings: { ...listener, ...forwarded, login } };
     }),
   );
   for (const [index, way] of ways.entries()) {
@@ -58,7 +58,7 @@ export async function connectCaller(
       if (!isRefused(error) || index === ways.length - 1) throw error;
     }
   }
-  throw unauthorised(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
+  throw unauthorized(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
 }
 
 /** Null stands for a connection without SASL. */
@@ -69,7 +69,7 @@ function usableMechanisms(enabled: readonly string[], header: string | null): (s
 }
 
 /** Authenticates with the credentials in an `Authorization` header. */
-export function logInWith(mechanism: string, header: string | null): SaslClients {
+export function authenticateWith(mechanism: string, header: string | null): SaslClients {
   const { kind, content } = neededCredentials(header);
   if (kind === 'bearer') return saslClients({ mechanism, jaas: null, digests, fetchToken: async () => content });
   const { name, password } = nameAndPassword(content);
@@ -80,7 +80,7 @@ export function logInWith(mechanism: string, header: string | null): SaslClients
 
 function neededCredentials(header: string | null): NonNullable<ReturnType<typeof credentialsIn>> {
   const credentials = credentialsIn(header ?? '');
-  if (credentials === null) throw unauthorised('a name and a password are needed');
+  if (credentials === null) throw unauthorized('a name and a password are needed');
   return credentials;
 }
 
@@ -92,6 +92,6 @@ export function isRefused(error: unknown): boolean {
   return error instanceof KafkaError && error.code === errorCode.SASL_AUTHENTICATION_FAILED;
 }
 
-export function unauthorised(reason: string): HttpError {
+export function unauthorized(reason: string): HttpError {
   return new HttpError(40101, `HTTP 401 Unauthorized: ${reason}`);
 }

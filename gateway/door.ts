@@ -2,7 +2,7 @@ import type { Logger } from '../engine/base/logger.ts';
 import type { AccessSettings } from './access-settings.ts';
 import type { CallerClients } from './caller-clients.ts';
 import { Editors } from './editors.ts';
-import type { Answered, Door } from './http/application.ts';
+import type { Door, ResponseCallback } from './http/application.ts';
 import { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
 import { isChange, type Route } from './http/route.ts';
@@ -10,7 +10,7 @@ import { anonymous, type Identity, identityIn, userKey } from './identity.ts';
 import { OpenIdProvider } from './open-id/provider.ts';
 import { authorizationOfSession, openIdRoutes } from './open-id/routes.ts';
 import { OpenIdSessions } from './open-id/sessions.ts';
-import { refusalOf } from './rest/errors.ts';
+import { errorOf } from './rest/errors.ts';
 
 /** Writes a line of the audit log. */
 export type Audit = (facts: object) => void;
@@ -61,13 +61,13 @@ export class GatewayDoor implements Door {
     try {
       await caller.run(() => this.callers.admit());
     } catch (error) {
-      if (!(error instanceof HttpError && error.status === 401)) throw refusalOf(error) ?? error;
+      if (!(error instanceof HttpError && error.status === 401)) throw errorOf(error) ?? error;
       throw new HttpError(
         40301,
         `The provider has logged you in, but the brokers do not accept its token (${error.message}). They need a listener with OAUTHBEARER that expects the token's issuer and audience; a broker's log has the reason.`,
       );
     } finally {
-      caller.answered();
+      caller.onResponse();
     }
   }
 
@@ -79,7 +79,8 @@ export class GatewayDoor implements Door {
   async admit(route: Route): Promise<void> {
     if (route.isPublic === true) return;
     await this.callers.admit();
-    if (this.callers.haveToLogIn) Caller.current!.user = userKey(Caller.current!.authorization!, this.access.claims);
+    if (this.callers.mustAuthenticate)
+      Caller.current!.user = userKey(Caller.current!.authorization!, this.access.claims);
     if (isChange(route) && !this.mayChange)
       throw new HttpError(40301, 'you can only read here: millrace.http.editors does not name you');
   }
@@ -96,7 +97,7 @@ export class GatewayDoor implements Door {
     return `${this.sessions !== null && isPage ? 'Bearer' : 'Basic'} realm="Kafka"`;
   }
 
-  answered({ route, request, status }: Answered): void {
+  onResponse({ route, request, status }: ResponseCallback): void {
     if (this.audit === undefined || !isChange(route) || route.isPublic === true) return;
     const { pathname, search } = new URL(request.url);
     // A name that was refused is none.
@@ -114,7 +115,7 @@ export class GatewayDoor implements Door {
 
   /** The caller of the current request, after it was admitted. */
   get identity(): Identity {
-    const header = this.callers.haveToLogIn ? (Caller.current?.authorization ?? null) : null;
+    const header = this.callers.mustAuthenticate ? (Caller.current?.authorization ?? null) : null;
     return header === null ? anonymous : identityIn(header, this.access.claims);
   }
 

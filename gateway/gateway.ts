@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../client/errors.ts';
 import type { ConnectSettings } from '../client/settings.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
@@ -27,7 +27,7 @@ import { KafkaSchemaLog, type SchemaTopic } from './registry/schema-log.ts';
 import { RegistryState } from './registry/state.ts';
 import { TopicAccess } from './registry/topic-access.ts';
 import { settingsWarnings } from './registry/warnings.ts';
-import { refusalOf, refusalOfV3 } from './rest/errors.ts';
+import { errorOf, errorOfV3 } from './rest/errors.ts';
 import { routesV2, routesV3 } from './rest/routes.ts';
 import { Consumers } from './rest/v2/consumers.ts';
 import { restContentType } from './rest/v2/content-type.ts';
@@ -123,9 +123,9 @@ export class Gateway implements AsyncDisposable {
   static async start(options: GatewayOptions): Promise<Gateway> {
     const gateway = new Gateway(options);
     try {
-      const answer = makeApplication({
+      const respond = makeApplication({
         groups: gateway.#groups(),
-        mostBodyBytes: gatewayLimits.bodyBytes,
+        maxBodyBytes: gatewayLimits.bodyBytes,
         door: gateway.#door,
         failed: (error) => options.logger.error({ err: error }, 'a request over HTTP failed'),
       });
@@ -133,7 +133,7 @@ export class Gateway implements AsyncDisposable {
       const failed = (error: unknown): void =>
         logger.error({ err: error }, 'the new certificates of the gateway cannot be used; the old ones stay in use');
       const settings = { ...(hosts && { hosts }), certificates, failed };
-      for (const listener of options.listeners) gateway.#services.push(await listen(listener, answer, settings));
+      for (const listener of options.listeners) gateway.#services.push(await listen(listener, respond, settings));
       gateway.#publisher?.follow(gateway.#schemaLog, gateway.#registry.state);
       gateway.#monitor.start(gateway.#schemaLog, options.schemaCheckIntervalMs);
       if (options.listeners.length > 0) {
@@ -173,7 +173,7 @@ export class Gateway implements AsyncDisposable {
         logger.warn({ topic: schemas.name }, `${what} ${advice}`);
     } catch (error) {
       // A cluster that does not respond yet is reported with the first request.
-      const level = this.#isClosed || error instanceof NoAnswer ? 'debug' : 'warn';
+      const level = this.#isClosed || error instanceof NoResponse ? 'debug' : 'warn';
       logger[level]({ err: error }, 'the settings of the schema registry could not be checked');
     }
   }
@@ -190,10 +190,10 @@ export class Gateway implements AsyncDisposable {
 
   #groups(): RouteGroup[] {
     const groups: RouteGroup[] = [
-      { contentType: registryContentType, routes: this.#routes(), refusalOf: storeFailure },
-      { contentType: restContentType, routes: routesV2(this.#rest, this.#consumers), refusalOf },
-      { contentType: 'application/json', routes: routesV3(this.#rest), refusalOf: refusalOfV3 },
-      { contentType: 'application/json', routes: consoleRoutes(this.#console()), refusalOf },
+      { contentType: registryContentType, routes: this.#routes(), errorOf: storeFailure },
+      { contentType: restContentType, routes: routesV2(this.#rest, this.#consumers), errorOf },
+      { contentType: 'application/json', routes: routesV3(this.#rest), errorOf: errorOfV3 },
+      { contentType: 'application/json', routes: consoleRoutes(this.#console()), errorOf },
       { contentType: 'application/json', routes: this.#door.routes },
     ];
     const all = groups.flatMap(({ routes }) => routes);
@@ -289,6 +289,6 @@ export class Gateway implements AsyncDisposable {
 
 /** Clients of the registry repeat their requests after these errors. */
 function storeFailure(error: unknown): HttpError | undefined {
-  if (error instanceof NoAnswer) return new HttpError(50002, error.message);
+  if (error instanceof NoResponse) return new HttpError(50002, error.message);
   return error instanceof KafkaError ? new HttpError(50001, error.message) : undefined;
 }

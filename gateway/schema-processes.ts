@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { HttpError } from './http/http-error.ts';
 import { refused } from './registry/errors.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
-import type { SchemaAnswer, SchemaQuestion } from './work-on-schemas.ts';
+import type { SchemaRequest, SchemaResponse } from './work-on-schemas.ts';
 
 /** The same place relative to this file and to the bundles that contain it: dist/workers/ and dist/cli/. */
 const entry = `../gateway/work-on-schemas.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`;
@@ -15,12 +15,12 @@ export interface SchemaProcessLimits {
   /** For the heap of a process. */
   readonly heapMb: number;
   /** Tasks that wait for a process. */
-  readonly mostWaiting: number;
+  readonly maxWaiting: number;
   /** How long a process stays without a task. */
   readonly idleMs: number;
 }
 
-const usual: SchemaProcessLimits = { processes: 2, longestMs: 10_000, heapMb: 256, mostWaiting: 20, idleMs: 30_000 };
+const usual: SchemaProcessLimits = { processes: 2, longestMs: 10_000, heapMb: 256, maxWaiting: 20, idleMs: 30_000 };
 
 /**
  * Processes for tasks on schemas that would hold the gateway's thread for long. They start with the first task, and end
@@ -55,22 +55,22 @@ export class SchemaProcesses implements Disposable {
 
   /** Waits until a process is free, so that the time limit does not include other tasks. */
   async #turn(): Promise<void> {
-    const { processes, mostWaiting } = this.#limits;
+    const { processes, maxWaiting } = this.#limits;
     if (this.#running < processes) this.#running++;
-    else if (this.#waiting.length < mostWaiting) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else if (this.#waiting.length < maxWaiting) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else throw new HttpError(503, 'too many long schemas are being checked: try again');
   }
 
   /** Returns null if the process ran out of memory. */
-  #ask(child: ChildProcess, task: SchemaTask): Promise<SchemaAnswer | null> {
+  #ask(child: ChildProcess, task: SchemaTask): Promise<SchemaResponse | null> {
     return new Promise((resolve, reject) => {
       const over = (): void => {
-        child.off('message', answered).off('exit', ended).off('error', failed);
+        child.off('message', onResponse).off('exit', ended).off('error', failed);
       };
-      const answered = (answer: unknown): void => {
+      const onResponse = (response: unknown): void => {
         over();
         this.#rest(child);
-        resolve(answer as SchemaAnswer);
+        resolve(response as SchemaResponse);
       };
       const ended = (status: number | null): void => {
         over();
@@ -84,20 +84,20 @@ export class SchemaProcesses implements Disposable {
         if (child.pid !== undefined) child.kill('SIGKILL');
         reject(error);
       };
-      child.on('message', answered).on('exit', ended).on('error', failed);
-      const question: SchemaQuestion = { task, longestMs: this.#limits.longestMs };
+      child.on('message', onResponse).on('exit', ended).on('error', failed);
+      const request: SchemaRequest = { task, longestMs: this.#limits.longestMs };
       // A process that could not start, or has ended, cannot be sent to: its `error` or `exit` names the cause.
-      if (child.connected) child.send(question, () => {});
+      if (child.connected) child.send(request, () => {});
     });
   }
 
-  #textsOf(answer: SchemaAnswer | null): readonly string[] {
+  #textsOf(response: SchemaResponse | null): readonly string[] {
     const { longestMs, heapMb } = this.#limits;
     if (this.#isClosed) throw closed();
-    if (answer === null) throw refused.invalidSchema(`its check needs more than ${heapMb} MB of memory`);
-    if ('texts' in answer) return answer.texts;
-    if ('code' in answer) throw new HttpError(answer.code, answer.message);
-    if ('fault' in answer) throw new Error(answer.fault);
+    if (response === null) throw refused.invalidSchema(`its check needs more than ${heapMb} MB of memory`);
+    if ('texts' in response) return response.texts;
+    if ('code' in response) throw new HttpError(response.code, response.message);
+    if ('fault' in response) throw new Error(response.fault);
     throw refused.invalidSchema(`its check takes longer than ${longestMs / 1000} seconds`);
   }
 

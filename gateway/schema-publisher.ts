@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../engine/base/logger.ts';
 import { SchemaIds } from '../engine/base/schema-ids.ts';
-import { SchemaAnswers } from './payload-checks/schema-answers.ts';
+import { SchemaResponses } from './payload-checks/schema-answers.ts';
 import { digestOf } from './registry/guid.ts';
 import type { KafkaSchemaLog } from './registry/schema-log.ts';
 import type { RegistryState } from './registry/state.ts';
@@ -18,7 +18,7 @@ export class SchemaPublisher implements AsyncDisposable {
   readonly #closing = new AbortController();
   #following: Promise<void> = Promise.resolve();
   #isFull = false;
-  #answers: SchemaAnswers | undefined;
+  #responses: SchemaResponses | undefined;
 
   constructor(memory: SharedArrayBuffer, logger: Logger) {
     this.#ids = new SchemaIds(memory);
@@ -49,7 +49,7 @@ export class SchemaPublisher implements AsyncDisposable {
 
   /** Begins to read the topic when some topic asks for checks, and goes on until this is disposed of. */
   follow(log: KafkaSchemaLog, state: RegistryState): void {
-    this.#answers = new SchemaAnswers(this.#ids.address, state);
+    this.#responses = new SchemaResponses(this.#ids.address, state);
     this.#ids.whenWanted().then(() => {
       if (!this.#closing.signal.aborted) this.#following = this.#follow(log);
     });
@@ -76,7 +76,7 @@ export class SchemaPublisher implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
-    this.#answers?.[Symbol.dispose]();
+    this.#responses?.[Symbol.dispose]();
     await this.#following;
   }
 }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KafkaError, NoAnswer } from '../client/errors.ts';
+import { KafkaError, NoResponse } from '../client/errors.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { SchemaIds } from '../engine/base/schema-ids.ts';
 import type { KafkaSchemaLog } from './registry/schema-log.ts';
@@ -44,7 +44,7 @@ export class SchemaTopicMonitor implements AsyncDisposable {
         await log.check();
       } catch (error) {
         // The last result stands while the cluster cannot respond, which other alerts report.
-        const isExpected = signal.aborted || error instanceof NoAnswer || error instanceof KafkaError;
+        const isExpected = signal.aborted || error instanceof NoResponse || error instanceof KafkaError;
         this.#logger[isExpected ? 'debug' : 'warn']({ err: error }, 'the schema topic could not be checked');
       }
       // Rejects when this is disposed of, which ends the loop.

@@ -3,22 +3,22 @@ import { doWithin } from '../engine/io/time-limit.ts';
 import { outcomeOf, type SchemaOutcome } from './registry/schema-outcome.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
 
-export interface SchemaQuestion {
+export interface SchemaRequest {
   readonly task: SchemaTask;
   readonly longestMs: number;
 }
 
-export type SchemaAnswer = SchemaOutcome | { readonly isLate: true } | { readonly fault: string };
+export type SchemaResponse = SchemaOutcome | { readonly isLate: true } | { readonly fault: string };
 
-process.on('message', (question: SchemaQuestion) => process.send!(answerTo(question)));
+process.on('message', (request: SchemaRequest) => process.send!(responseTo(request)));
 
-function answerTo({ task, longestMs }: SchemaQuestion): SchemaAnswer {
-  let answer: SchemaAnswer = { isLate: true };
+function responseTo({ task, longestMs }: SchemaRequest): SchemaResponse {
+  let response: SchemaResponse = { isLate: true };
   try {
     doWithin(longestMs, () => {
-      answer = outcomeOf(task);
+      response = outcomeOf(task);
     });
-    return answer;
+    return response;
   } catch (error) {
     return { fault: error instanceof Error ? (error.stack ?? error.message) : String(error) };
   }

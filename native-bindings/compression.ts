@@ -170,7 +170,7 @@ function decompress(codec: CompressionCodec, bytes: Uint8Array, maxBytes: number
 
 function lz4Decompress(bytes: Uint8Array, maxBytes: number, bindings: Bindings): Uint8Array {
   const frame = walkLz4Frame(bytes);
-  const isForNative = frame.mostBytes >= nativeLz4FromBytes && frame.mostBytes <= maxBytes;
+  const isForNative = frame.maxBytes >= nativeLz4FromBytes && frame.maxBytes <= maxBytes;
   const inflate = isForNative ? bindings.lz4Decompress : null;
   return inflate?.(bytes) ?? lz4DecompressFrame(bytes, frame, maxBytes);
 }

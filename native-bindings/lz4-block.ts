@@ -7,7 +7,7 @@ export const maxOffset = 65_535;
 /** The format requires that the last five bytes are literals, and that no match begins in the last twelve. */
 export const lastLiterals = 5;
 export const matchLimit = 12;
-export const leastMatch = 4;
+export const minMatch = 4;
 
 function corrupt(what: string): CompressionError {
   return new CompressionError('corrupt', `lz4: ${what}`);
@@ -56,7 +56,7 @@ export function lz4DecompressBlock(
         length += more;
       }
     }
-    length += leastMatch;
+    length += minMatch;
     if (offset === 0 || offset > to - start || length > limit - to) throw corrupt('a match from outside');
     if (offset >= length && length > 32) {
       into.copyWithin(to, to - offset, to - offset + length);
@@ -98,7 +98,7 @@ export function lz4CompressBlock(
       at += 1 + ((at - literalFrom) >>> 6);
       continue;
     }
-    let length = leastMatch;
+    let length = minMatch;
     while (at + length < matchEnd && bytes[candidate + length] === bytes[at + length]) length++;
     to = writeSequence(bytes, literalFrom, at, at - candidate, length, into, to);
     at += length;
@@ -127,7 +127,7 @@ export function writeSequence(
   outAt: number,
 ): number {
   const literals = literalEnd - literalFrom;
-  const matched = offset === 0 ? 0 : length - leastMatch;
+  const matched = offset === 0 ? 0 : length - minMatch;
   let to = outAt;
   into[to++] = (Math.min(literals, 15) << 4) | Math.min(matched, 15);
   to = writeLength(literals, into, to);

@@ -12,7 +12,7 @@ import { xxhash32 } from './xxhash32.ts';
 const frameMagic = 0x184d_2204;
 const uncompressedBit = 0x8000_0000;
 /** The highest possible ratio in a block: 255 bytes for each byte of a long match's length. */
-const mostBytesPerByte = 255;
+const maxBytesPerByte = 255;
 /** FLG: version 1, independent blocks. BD: blocks of 64 KB. */
 const writtenFlags = 0x60;
 const writtenBlockDescriptor = 0x40;
@@ -27,13 +27,13 @@ export interface Lz4Block {
   readonly end: number;
   readonly isCompressed: boolean;
   /** The most bytes that a block may inflate to. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 export interface Lz4Frame {
   readonly blocks: readonly Lz4Block[];
   /** The most bytes that all blocks together may inflate to. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** xxHash32 of the inflated data; null if the frame has none. */
   readonly contentSum: number | null;
 }
@@ -77,9 +77,9 @@ export function walkLz4Frame(bytes: Uint8Array): Lz4Frame {
     if (length === 0) throw corrupt('a block of no bytes');
     if (length > blockBytes || end > bytes.length) throw corrupt('a block beyond the end');
     const isCompressed = word < uncompressedBit;
-    const mostBytes = isCompressed ? Math.min(blockBytes, length * mostBytesPerByte) : length;
-    blocks.push({ start, end, isCompressed, mostBytes });
-    total += mostBytes;
+    const maxBytes = isCompressed ? Math.min(blockBytes, length * maxBytesPerByte) : length;
+    blocks.push({ start, end, isCompressed, maxBytes });
+    total += maxBytes;
     at = end;
     if (hasBlockSums) {
       if (uint32(bytes, at) !== xxhash32(bytes, start, end)) throw corrupt('block checksum');
@@ -87,24 +87,24 @@ export function walkLz4Frame(bytes: Uint8Array): Lz4Frame {
     }
   }
   const contentSum = (flags & 0x04) === 0 ? null : uint32(bytes, at + 4);
-  return { blocks, mostBytes: total, contentSum };
+  return { blocks, maxBytes: total, contentSum };
 }
 
 /**
  * Inflates a frame that was checked. `into` grows with the actual data, and not with the size that the frame claims.
  */
 export function lz4DecompressFrame(bytes: Uint8Array, frame: Lz4Frame, maxBytes: number): Uint8Array {
-  let into = new Uint8Array(Math.min(frame.mostBytes, maxBytes, Math.max(1024, bytes.length * 4)));
+  let into = new Uint8Array(Math.min(frame.maxBytes, maxBytes, Math.max(1024, bytes.length * 4)));
   let to = 0;
-  for (const { start, end, isCompressed, mostBytes } of frame.blocks) {
-    const most = Math.min(to + mostBytes, maxBytes + 1);
-    if (most > into.length) {
-      const larger = new Uint8Array(Math.max(most, Math.min(into.length * 2, frame.mostBytes, maxBytes)));
+  for (const { start, end, isCompressed, maxBytes: limitBytes } of frame.blocks) {
+    const max = Math.min(to + limitBytes, maxBytes + 1);
+    if (max > into.length) {
+      const larger = new Uint8Array(Math.max(max, Math.min(into.length * 2, frame.maxBytes, maxBytes)));
       larger.set(into.subarray(0, to));
       into = larger;
     }
     if (isCompressed) {
-      to = inflateBlock(bytes, start, end, into, to, mostBytes, maxBytes);
+      to = inflateBlock(bytes, start, end, into, to, limitBytes, maxBytes);
     } else {
       if (to + end - start > maxBytes) throw tooLarge(maxBytes);
       into.set(bytes.subarray(start, end), to);
@@ -121,12 +121,12 @@ function inflateBlock(
   end: number,
   into: Uint8Array,
   to: number,
-  mostBytes: number,
+  limitBytes: number,
   maxBytes: number,
 ): number {
-  const isBound = to + mostBytes > maxBytes;
+  const isBound = to + limitBytes > maxBytes;
   try {
-    return lz4DecompressBlock(bytes, start, end, into, to, Math.min(to + mostBytes, maxBytes));
+    return lz4DecompressBlock(bytes, start, end, into, to, Math.min(to + limitBytes, maxBytes));
   } catch (error) {
     // If the limit is lower than the block's own maximum, it is unknown whether the block is corrupt or just too large.
     // It is reported as too large.

@@ -2,16 +2,16 @@
  * Compresses LZ4 blocks with more time and fewer bytes (like LZ4 HC). Among the earlier places with the same four
  * bytes, the one with the longest match is used. A match is dropped if a longer one begins at the next byte.
  */
-import { lastLiterals, leastMatch, matchLimit, maxOffset, writeSequence } from './lz4-block.ts';
+import { lastLiterals, matchLimit, maxOffset, minMatch, writeSequence } from './lz4-block.ts';
 
 const hashBits = 15;
 const hashShift = 32 - hashBits;
 /** More attempts take more time, but hardly make the block smaller: the chains of a 64 KB block are rarely longer. */
-const mostAttempts = 1024;
+const maxAttempts = 1024;
 
 /** How many earlier places level 1 to 17 tries for a match. */
 export function lz4AttemptsOf(level: number): number {
-  return Math.min(mostAttempts, 2 ** (level - 1));
+  return Math.min(maxAttempts, 2 ** (level - 1));
 }
 
 /** The positions in a block by their first four bytes, newest first. */
@@ -90,7 +90,7 @@ export function lz4CompressBlockThoroughly(
   let literalFrom = start;
   let at = start;
   while (at <= lastStart) {
-    if (!chains.find(at, leastMatch - 1)) {
+    if (!chains.find(at, minMatch - 1)) {
       at++;
       continue;
     }

@@ -7,7 +7,7 @@ interface DirectoryReader {
    * The entries of a directory, with the contents of files of up to `longestBytes`, until about `mostBytes` are
    * collected. Returns a number for an error.
    */
-  readDirectory(path: string, longestBytes: number, mostBytes: number): Promise<ArrayBuffer | number>;
+  readDirectory(path: string, longestBytes: number, maxBytes: number): Promise<ArrayBuffer | number>;
 }
 
 /** Null if this system has none: see build.ts. */

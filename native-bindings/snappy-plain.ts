@@ -6,7 +6,7 @@ const blockBytes = 65_536;
 const hashBits = 13;
 const hashShift = 32 - hashBits;
 /** The highest possible ratio of an element: three bytes for 64. */
-const mostBytesPerByte = 64 / 3;
+const maxBytesPerByte = 64 / 3;
 
 function corrupt(what: string): CompressionError {
   return new CompressionError('corrupt', `snappy: ${what}`);
@@ -22,7 +22,7 @@ export function snappyBlockSize(block: Uint8Array): { readonly size: number; rea
   for (let at = 0; at < 5 && at < block.length; at++) {
     size += (block[at] & 0x7f) * scale;
     if (block[at] < 0x80) {
-      if (size > (block.length - at) * mostBytesPerByte) throw corrupt(`${block.length} bytes claim to hold ${size}`);
+      if (size > (block.length - at) * maxBytesPerByte) throw corrupt(`${block.length} bytes claim to hold ${size}`);
       return { size, headBytes: at + 1 };
     }
     scale *= 0x80;

@@ -4,8 +4,8 @@ import { CompressionError } from '../engine/base/codec.ts';
 import { zstdContentSize, zstdFrames } from './zstd-frames.ts';
 
 /** Output is collected in pieces of at most this size, whatever size the bytes claim. */
-const mostChunkBytes = 1_048_576;
-const leastChunkBytes = 4096;
+const maxChunkBytes = 1_048_576;
+const minChunkBytes = 4096;
 /** Typical text inflates to some four times its size; a wrong guess only costs another piece. */
 const guessedRatio = 4;
 
@@ -45,12 +45,12 @@ interface InflateOptions {
 type Inflate = (bytes: Uint8Array, options: InflateOptions) => Uint8Array;
 
 function bounded(name: string, bytes: Uint8Array, maxBytes: number, inflate: Inflate): Uint8Array {
-  const guess = Math.min(bytes.length * guessedRatio, maxBytes + 1, mostChunkBytes);
+  const guess = Math.min(bytes.length * guessedRatio, maxBytes + 1, maxChunkBytes);
   try {
     // For node:zlib a limit of 0 means none.
     const inflated = inflate(bytes, {
       maxOutputLength: Math.max(1, maxBytes),
-      chunkSize: Math.max(leastChunkBytes, guess),
+      chunkSize: Math.max(minChunkBytes, guess),
     });
     if (inflated.length > maxBytes) throw tooLarge(name, maxBytes);
     return inflated;

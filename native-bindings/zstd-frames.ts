@@ -9,7 +9,7 @@ const frameMagic = 0xfd2f_b528;
 /** A frame that must be skipped has this magic number, except for its last four bits. */
 const skippedMagic = 0x184_d2a5;
 /** The largest window that decoders accept by default. */
-const mostWindowBytes = 2 ** 27;
+const maxWindowBytes = 2 ** 27;
 
 const blockHeadBytes = 3;
 /** A block that consists of one repeated byte. */
@@ -69,7 +69,7 @@ export function zstdFrames(bytes: Uint8Array): Uint8Array[] {
     }
     const head = readHead(bytes, at);
     if (head === null) throw new CompressionError('corrupt', 'zstd: no frame, or one cut short');
-    if (head.windowBytes !== null && head.windowBytes > mostWindowBytes)
+    if (head.windowBytes !== null && head.windowBytes > maxWindowBytes)
       throw new CompressionError('corrupt', `zstd: a window of ${head.windowBytes} bytes`);
     const end = afterBlocks(bytes, head.blocksAt) + (head.hasSum ? 4 : 0);
     frames.push(bytes.subarray(at, end));

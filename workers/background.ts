@@ -92,7 +92,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   clean(
     root: string,
     request: CleaningRequest,
-    replace: (cleaned: CleanedSegment, answer: (verdict: ReplaceVerdict) => void) => void,
+    replace: (cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
     done: (report: CleaningReport) => void,
   ): CleaningJob {
     const state = this.directoryStates.get(root) ?? new SharedArrayBuffer(4);
@@ -106,7 +106,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     this.cleaners ??= new (loadPiscina())({
       filename: threadModuleUrl('./jobs/clean-log.ts', import.meta.url).href,
       minThreads: 0,
-      maxThreads: cleanerLimits.mostThreads,
+      maxThreads: cleanerLimits.maxThreads,
       idleTimeout: idleMs,
       atomics: 'async',
     });

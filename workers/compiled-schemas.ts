@@ -4,8 +4,8 @@ import { doWithin } from '../engine/io/time-limit.ts';
 import { describeSchema } from '../engine/protocol/records/schema-reference.ts';
 import { compileMisfits } from '../gateway/payload-checks/compile.ts';
 import type { FindMisfit } from '../gateway/payload-checks/misfit.ts';
-import type { SchemaAnswer, StoredSchema } from '../gateway/payload-checks/schema-answers.ts';
-import { SchemaQuestions } from '../gateway/payload-checks/schema-questions.ts';
+import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-answers.ts';
+import { SchemaRequests } from '../gateway/payload-checks/schema-questions.ts';
 
 export interface CompiledSchema {
   readonly findMisfit: FindMisfit;
@@ -20,7 +20,7 @@ interface Kept extends CompiledSchema {
 
 /** Schemas that this thread has compiled, the most recently used ones. */
 export class CompiledSchemas {
-  private questions: SchemaQuestions | undefined;
+  private requests: SchemaRequests | undefined;
   private readonly kept = new Map<string, Kept>();
   private keptTextBytes = 0;
 
@@ -32,23 +32,23 @@ export class CompiledSchemas {
       this.keep(key, known);
       return known;
     }
-    const answer = await this.ask(ids, { subject, schema, fingerprint: known?.fingerprint ?? null });
-    if (answer === null) return 'unanswered';
-    if (answer.kind === 'unknown') {
+    const response = await this.ask(ids, { subject, schema, fingerprint: known?.fingerprint ?? null });
+    if (response === null) return 'unanswered';
+    if (response.kind === 'unknown') {
       this.forget(key);
       return 'unknown';
     }
-    const compiled = answer.kind === 'same' ? known! : compile(answer);
+    const compiled = response.kind === 'same' ? known! : compile(response);
     this.keep(key, { ...compiled, change });
     return compiled;
   }
 
-  private ask(ids: SchemaIds, question: Parameters<SchemaQuestions['ask']>[0]): Promise<SchemaAnswer | null> {
-    if (this.questions?.address !== ids.address) {
-      this.questions?.[Symbol.dispose]();
-      this.questions = new SchemaQuestions(ids.address);
+  private ask(ids: SchemaIds, request: Parameters<SchemaRequests['ask']>[0]): Promise<SchemaResponse | null> {
+    if (this.requests?.address !== ids.address) {
+      this.requests?.[Symbol.dispose]();
+      this.requests = new SchemaRequests(ids.address);
     }
-    return this.questions.ask(question);
+    return this.requests.ask(request);
   }
 
   private keep(key: string, schema: Kept): void {
@@ -70,15 +70,15 @@ export class CompiledSchemas {
 }
 
 /** A schema that cannot be used refuses every value with the reason. */
-function compile(answer: Extract<SchemaAnswer, { kind: 'schema' | 'unusable' }>): CompiledSchema {
-  if (answer.kind === 'unusable') return unusable(answer.reason, null);
-  const { content, dependencies, fingerprint, textBytes } = answer.stored;
+function compile(response: Extract<SchemaResponse, { kind: 'schema' | 'unusable' }>): CompiledSchema {
+  if (response.kind === 'unusable') return unusable(response.reason, null);
+  const { content, dependencies, fingerprint, textBytes } = response.stored;
   let findMisfit: FindMisfit | undefined;
   try {
     if (!doWithin(payloadLimits.compileMs, () => (findMisfit = compileMisfits(content, dependencies))))
-      return unusable('it takes too long to read', answer.stored);
+      return unusable('it takes too long to read', response.stored);
   } catch (error) {
-    return unusable((error as Error).message, answer.stored);
+    return unusable((error as Error).message, response.stored);
   }
   return { findMisfit: findMisfit!, fingerprint, textBytes };
 }

@@ -28,7 +28,7 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
 } {
   const config = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);
   const { protocolMap } = config.fixed;
-  const logIn = nodeClients({ config, listenerName: ofBrokers.listener, digests, fetchToken });
+  const authenticate = nodeClients({ config, listenerName: ofBrokers.listener, digests, fetchToken });
   const settings = ({ listener, address }: GatewayPeer, isCaller: boolean): ConnectSettings => ({
     bootstrap: address,
     clientId: 'millrace-gateway',
@@ -41,9 +41,8 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
   const forward = (address: string) =>
     signForwardedAddress(digests, { id: config.fixed.nodeId, incarnationId }, address);
   return {
-    cluster: { ...settings(ofBrokers, false), ...(logIn && { logIn }) },
-    callers:
-      first === undefined ? { mechanisms: [], refusal: onlyCertificates } : { ...first, otherListeners, forward },
+    cluster: { ...settings(ofBrokers, false), ...(authenticate && { authenticate }) },
+    callers: first === undefined ? { mechanisms: [], error: onlyCertificates } : { ...first, otherListeners, forward },
     access: accessSettings((key) => config.values.textOrNull(key)),
     certificates: ownCertificates(config),
   };

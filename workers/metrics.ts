@@ -5,7 +5,7 @@ import { sharedMs, systemClock } from '../engine/io/clock.ts';
 import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
 import { SpaceWatch } from '../engine/io/disk/space-watch.ts';
-import { type HttpAnswer, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
+import { type HttpResponse, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
 import { processNumbers } from '../engine/io/process-facts.ts';
 import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';
 import type { OtlpSettings } from '../engine/metadata/config/otlp-settings.ts';
@@ -125,15 +125,15 @@ class MetricsThread {
     });
   }
 
-  private async page(format: ExpositionFormat): Promise<HttpAnswer> {
+  private async page(format: ExpositionFormat): Promise<HttpResponse> {
     return { status: 200, contentType: contentType[format], body: pageOf(await this.collect(), format) };
   }
 
   private async collect(): Promise<MetricFamily[]> {
     const { node } = this.source;
-    const answers = (shard: number): boolean =>
+    const respondsTo = (shard: number): boolean =>
       node.ofShard(shard, 'isAlive') === 1 && node.ofShard(shard, 'lateMs') <= limits.lateShardMs;
-    if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(answers));
+    if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(respondsTo));
     // Messages to this thread are taken first, because they may bring memory that rows already name.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.obey(next.message as MetricsCommand);
@@ -141,7 +141,7 @@ class MetricsThread {
     return renderMetrics(this.source, processNumbers(this.task.startedAtMs), now());
   }
 
-  private health(path: string): HttpAnswer | undefined {
+  private health(path: string): HttpResponse | undefined {
     if (path !== '/healthz') return undefined;
     const health = healthOf(this.source, now());
     const status = health.status === 'ok' ? 200 : 503;
@@ -171,21 +171,21 @@ function now(): MetricsMoment {
   return { sharedMs: sharedMs(), wallMs: Date.now() };
 }
 
-async function clientMetricsOf({ mostClientSeries }: MetricsTask): Promise<ClientMetrics | undefined> {
-  if (mostClientSeries === null) return undefined;
-  return new ClientMetrics(mostClientSeries, (await import('./otlp/read-points.ts')).readPoints);
+async function clientMetricsOf({ maxClientSeries }: MetricsTask): Promise<ClientMetrics | undefined> {
+  if (maxClientSeries === null) return undefined;
+  return new ClientMetrics(maxClientSeries, (await import('./otlp/read-points.ts')).readPoints);
 }
 
 function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): Omit<MetricsSource, 'lag' | 'clients'> {
   const metadata = new SharedMetadata(task.metadata);
-  const { nodeId, clusterId, version, shards, listeners, mostPartitions, lagNames } = task;
+  const { nodeId, clusterId, version, shards, listeners, maxPartitions, lagNames } = task;
   return {
     nodeId,
     clusterId,
     version,
     shards,
     listeners,
-    mostPartitions,
+    maxPartitions,
     lagNames,
     exports: task.otlp === null ? undefined : { sent: 0, failed: 0 },
     threads: task.threads.map((cells) => new Float64Array(cells)),

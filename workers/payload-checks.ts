@@ -17,7 +17,7 @@ import type { FindMisfit } from '../gateway/payload-checks/misfit.ts';
 import { CompiledSchemas } from './compiled-schemas.ts';
 
 /** Why a batch is refused as a whole. */
-interface Refusal {
+interface Rejection {
   readonly code: number;
   readonly message: string;
 }
@@ -51,19 +51,19 @@ export class PayloadChecks implements PayloadCheck {
         let isWanted = true;
         while (isWanted && cursor.next()) isWanted = visit();
       });
-    const refuse = ({ code, message }: Refusal): true => {
+    const refuse = ({ code, message }: Rejection): true => {
       out.reject(code, 'payload check', message);
       return true;
     };
-    const tooLong: Refusal = {
+    const tooLong: Rejection = {
       code: errorCode.INVALID_RECORD,
       message: `it takes more than ${this.batchMs} ms to compare the batch's records with their schemas`,
     };
     const endMs = performance.now() + this.batchMs;
     if (!eachRecord(() => parts.every((part) => part.collect(cursor)))) return refuse(tooLong);
     for (const part of parts) {
-      const refusal = await part.prepare(this.schemas, ids, () => (performance.now() > endMs ? tooLong : null));
-      if (refusal !== null) return refuse(refusal);
+      const error = await part.prepare(this.schemas, ids, () => (performance.now() > endMs ? tooLong : null));
+      if (error !== null) return refuse(error);
     }
     const errors: RecordError[] = [];
     const compare = (): boolean => {
@@ -108,7 +108,7 @@ class Part {
   }
 
   /** Gets the schemas. `late` has the refusal for a batch that took too long already. */
-  async prepare(schemas: CompiledSchemas, ids: SchemaIds, late: () => Refusal | null): Promise<Refusal | null> {
+  async prepare(schemas: CompiledSchemas, ids: SchemaIds, late: () => Rejection | null): Promise<Rejection | null> {
     const { subject, named } = this;
     const { part } = this.reference;
     if (named.size > payloadLimits.schemasPerBatch) {
@@ -122,8 +122,8 @@ class Part {
         const message = `the schemas of subject ${subject} cannot be read at present`;
         return { code: errorCode.NOT_ENOUGH_REPLICAS, message };
       }
-      const refusal = late();
-      if (refusal !== null) return refusal;
+      const error = late();
+      if (error !== null) return error;
       const unknown = unknownSchema(subject, schema, part);
       const misfit = `its ${part} does not fit the schema with ${describeSchema(schema)} of subject ${subject}`;
       this.comparisons.set(

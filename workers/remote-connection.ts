@@ -18,7 +18,7 @@ export function remoteConnection({ properties, listener, address }: RemoteTask):
   return {
     bootstrap: address,
     clientId: `__remote_log_metadata_client_${config.fixed.nodeId}`,
-    logIn: nodeClients({ config, listenerName: listener, digests, fetchToken }),
+    authenticate: nodeClients({ config, listenerName: listener, digests, fetchToken }),
     tls: usesTls(protocolOf(config.fixed.protocolMap, listener)) ? tls : undefined,
   };
 }

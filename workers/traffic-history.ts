@@ -6,7 +6,7 @@ import type { TrafficSample } from '../gateway/console/traffic.ts';
 
 const intervalMs = 5000;
 /** Samples for one hour. */
-const mostSamples = 720;
+const maxSamples = 720;
 
 interface Reading {
   readonly atMs: number;
@@ -54,6 +54,6 @@ export class TrafficHistory {
       produceP99: quantile(apiKey.Produce, 0.99),
       fetchP99: quantile(apiKey.Fetch, 0.99),
     });
-    if (this.samples.length > mostSamples) this.samples.shift();
+    if (this.samples.length > maxSamples) this.samples.shift();
   }
 }

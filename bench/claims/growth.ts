@@ -5,7 +5,7 @@ import type { ListPartitionReassignmentsResponse } from '../../engine/protocol/g
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { UnregisterBrokerResponse } from '../../engine/protocol/generated/unregister-broker-response.js';
 import { BenchCluster } from '../cluster/cluster.ts';
-import { NoAnswer } from '../cluster/cluster-client.ts';
+import { NoResponse } from '../cluster/cluster-client.ts';
 import { batchOf } from '../load/batches.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
@@ -38,8 +38,8 @@ export async function growthRound(name: 'ours' | 'peer', options: Options): Prom
     await cluster.targetOf(second).stop(true);
     await untilTrue('unregistering', async () => {
       const { key, version } = unregisterBroker;
-      const answer = await ask<UnregisterBrokerResponse>(cluster, key, version, { brokerId: second });
-      return answer?.errorCode === 0;
+      const response = await ask<UnregisterBrokerResponse>(cluster, key, version, { brokerId: second });
+      return response?.errorCode === 0;
     });
     const goneAtMs = performance.now();
     return { 'half moved s': (movedAtMs - startedAtMs) / 1000, 'emptied and gone s': (goneAtMs - movedAtMs) / 1000 };
@@ -55,30 +55,35 @@ async function move(cluster: BenchCluster, topic: string, indexes: readonly numb
   await untilTrue('asking for a move', async () => {
     const body = { timeoutMs: callTimeoutMs, topics: [{ name: topic, partitions: wanted }] };
     const { key, version } = alterReassignments;
-    const answer = await ask<AlterPartitionReassignmentsResponse>(cluster, key, version, body);
-    const results = answer?.responses.flatMap((each) => each.partitions) ?? [];
-    return answer?.errorCode === 0 && results.length > 0 && results.every(({ errorCode }) => errorCode === 0);
+    const response = await ask<AlterPartitionReassignmentsResponse>(cluster, key, version, body);
+    const results = response?.responses.flatMap((each) => each.partitions) ?? [];
+    return response?.errorCode === 0 && results.length > 0 && results.every(({ errorCode }) => errorCode === 0);
   });
   await untilTrue('a move', async () => {
     const body = { timeoutMs: callTimeoutMs, topics: null };
     const { key, version } = listReassignments;
-    const answer = await ask<ListPartitionReassignmentsResponse>(cluster, key, version, body);
-    return answer?.errorCode === 0 && answer.topics.length === 0;
+    const response = await ask<ListPartitionReassignmentsResponse>(cluster, key, version, body);
+    return response?.errorCode === 0 && response.topics.length === 0;
   });
   await untilTrue('new leaders', async () => {
     const body = { topics: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAA', name: topic }], allowAutoTopicCreation: false };
-    const answer = await ask<MetadataResponse>(cluster, metadata.key, metadata.version, body);
-    const leaders = new Map(answer?.topics[0]?.partitions.map((each) => [each.partitionIndex, each.leaderId]));
+    const response = await ask<MetadataResponse>(cluster, metadata.key, metadata.version, body);
+    const leaders = new Map(response?.topics[0]?.partitions.map((each) => [each.partitionIndex, each.leaderId]));
     return indexes.every((index) => leaders.get(index) === to);
   });
 }
 
 /** Asks the broker that stays; null if it does not answer. */
-async function ask<Answer>(cluster: BenchCluster, key: number, version: number, body: object): Promise<Answer | null> {
+async function ask<Response>(
+  cluster: BenchCluster,
+  key: number,
+  version: number,
+  body: object,
+): Promise<Response | null> {
   try {
-    return await cluster.client.call<Answer>(first, key, version, body, callTimeoutMs);
+    return await cluster.client.call<Response>(first, key, version, body, callTimeoutMs);
   } catch (error) {
-    if (error instanceof NoAnswer) return null;
+    if (error instanceof NoResponse) return null;
     throw error;
   }
 }

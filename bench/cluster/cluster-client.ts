@@ -5,8 +5,8 @@ import type { MetadataResponse } from '../../engine/protocol/generated/metadata-
 import { WireClient } from '../load/wire-client.ts';
 
 /** There was no answer: nobody knows whether the request was carried out. */
-export class NoAnswer extends Error {
-  override readonly name = 'NoAnswer';
+export class NoResponse extends Error {
+  override readonly name = 'NoResponse';
 }
 
 export interface Quorum {
@@ -37,31 +37,31 @@ export class ClusterClient {
     for (const nodeId of [...this.connections.keys()]) this.drop(nodeId);
   }
 
-  /** Throws NoAnswer. */
-  async call<Answer>(
+  /** Throws NoResponse. */
+  async call<Response>(
     nodeId: number,
     key: number,
     version: number,
     message: object,
     timeoutMs: number,
-  ): Promise<Answer> {
+  ): Promise<Response> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new NoAnswer(`node ${nodeId}: nothing in ${timeoutMs} ms`)), timeoutMs);
+      timer = setTimeout(() => reject(new NoResponse(`node ${nodeId}: nothing in ${timeoutMs} ms`)), timeoutMs);
     });
     try {
-      const answered = this.connection(nodeId).then((client) => client.call(key, version, message));
-      return (await Promise.race([answered, late])) as Answer;
+      const responded = this.connection(nodeId).then((client) => client.call(key, version, message));
+      return (await Promise.race([responded, late])) as Response;
     } catch (error) {
       // What comes later on this connection answers requests that were given up.
       this.drop(nodeId);
-      throw error instanceof NoAnswer ? error : new NoAnswer(`node ${nodeId}: ${(error as Error).message}`);
+      throw error instanceof NoResponse ? error : new NoResponse(`node ${nodeId}: ${(error as Error).message}`);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  /** Whom to ask for a partition, as far as is known; null where nobody leads it. Throws NoAnswer. */
+  /** Whom to ask for a partition, as far as is known; null where nobody leads it. Throws NoResponse. */
   async leaderOf(topic: string, partition: number): Promise<number | null> {
     const key = `${topic}/${partition}`;
     if (!this.leaders.has(key)) await this.lookUp(topic);
@@ -73,17 +73,19 @@ export class ClusterClient {
     this.leaders.delete(`${topic}/${partition}`);
   }
 
-  /** The active controller, as some node has it; null for none. Throws NoAnswer. */
+  /** The active controller, as some node has it; null for none. Throws NoResponse. */
   async activeController(): Promise<number | null> {
     const quorum = await this.quorum();
     return quorum?.leaderId ?? null;
   }
 
-  /** How far the controllers are in the metadata log, as the active one has it; null for none. Throws NoAnswer. */
+  /** How far the controllers are in the metadata log, as the active one has it; null for none. Throws NoResponse. */
   async quorum(): Promise<Quorum | null> {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
-    const answer = await this.anyone<DescribeQuorumResponse>(apiKey.DescribeQuorum, describeQuorumVersion, { topics });
-    const found = answer.topics[0]?.partitions[0];
+    const response = await this.anyone<DescribeQuorumResponse>(apiKey.DescribeQuorum, describeQuorumVersion, {
+      topics,
+    });
+    const found = response.topics[0]?.partitions[0];
     if (found === undefined || found.leaderId < 0) return null;
     return {
       leaderId: found.leaderId,
@@ -92,10 +94,10 @@ export class ClusterClient {
     };
   }
 
-  /** Node ids of the in-sync replicas, by partition. Throws NoAnswer. */
+  /** Node ids of the in-sync replicas, by partition. Throws NoResponse. */
   async isrOf(topic: string): Promise<Map<number, readonly number[]>> {
-    const answer = await this.lookUp(topic);
-    const partitions = answer.topics[0]?.partitions ?? [];
+    const response = await this.lookUp(topic);
+    const partitions = response.topics[0]?.partitions ?? [];
     return new Map(partitions.map(({ partitionIndex, isrNodes }) => [partitionIndex, isrNodes]));
   }
 
@@ -105,8 +107,8 @@ export class ClusterClient {
       allowAutoTopicCreation: false,
       includeTopicAuthorizedOperations: false,
     };
-    const answer = await this.anyone<MetadataResponse>(apiKey.Metadata, metadataVersion, message);
-    const [found] = answer.topics;
+    const response = await this.anyone<MetadataResponse>(apiKey.Metadata, metadataVersion, message);
+    const [found] = response.topics;
     for (const { errorCode, partitionIndex, leaderId, leaderEpoch } of found?.partitions ?? []) {
       const key = `${topic}/${partitionIndex}`;
       const place = `${found!.topicId}/${partitionIndex}`;
@@ -115,14 +117,14 @@ export class ClusterClient {
       if (!isOld && errorCode === 0 && this.ports.has(leaderId)) this.leaders.set(key, leaderId);
       else this.leaders.delete(key);
     }
-    return answer;
+    return response;
   }
 
   /** Another one each time: who does not answer is not asked again at once. */
-  private async anyone<Answer>(key: number, version: number, message: object): Promise<Answer> {
+  private async anyone<Response>(key: number, version: number, message: object): Promise<Response> {
     const nodeIds = [...this.ports.keys()];
     const nodeId = nodeIds[this.nextAsked++ % nodeIds.length];
-    return this.call<Answer>(nodeId, key, version, message, lookupTimeoutMs);
+    return this.call<Response>(nodeId, key, version, message, lookupTimeoutMs);
   }
 
   private connection(nodeId: number): Promise<WireClient> {

@@ -10,7 +10,7 @@ import { runClient } from '../load/run-client.ts';
 import type { Options } from '../options.ts';
 import type { Figures } from '../report.ts';
 import type { BenchCluster } from './cluster.ts';
-import { createClusterTopic, deleteClusterTopic, ignoreNoAnswer, untilInSync } from './topics.ts';
+import { createClusterTopic, deleteClusterTopic, ignoreNoResponse, untilInSync } from './topics.ts';
 
 /** Of a single try: whoever does not answer in this time is left for another node. */
 const tryMs = 500;
@@ -32,8 +32,8 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
     const assignments = [{ partitionIndex: 0, brokerIds: [nodeId] }];
     const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
     const message = { topics, timeoutMs: tryMs, validateOnly: false };
-    const answer = await client.call<CreateTopicsResponse>(nodeId, 19, 7, message, tryMs).catch(ignoreNoAnswer);
-    const code = answer?.topics[0].errorCode;
+    const response = await client.call<CreateTopicsResponse>(nodeId, 19, 7, message, tryMs).catch(ignoreNoResponse);
+    const code = response?.topics[0].errorCode;
     // Made by a try whose answer did not come in time.
     return code === 0 || code === 36;
   });
@@ -57,12 +57,12 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
   const killedAtMs = performance.now();
   const produced = await again(async () => {
     client.forgetLeader(name, partition);
-    const now = await client.leaderOf(name, partition).catch(ignoreNoAnswer);
+    const now = await client.leaderOf(name, partition).catch(ignoreNoResponse);
     if (now === null || now === leader) return false;
     const topicData = [{ name, partitionData: [{ index: partition, records: bytes }] }];
     const message = { transactionalId: null, acks: -1, timeoutMs: tryMs, topicData };
-    const answer = await client.call<ProduceResponse>(now, 0, 11, message, tryMs).catch(ignoreNoAnswer);
-    return answer?.responses[0].partitionResponses[0].errorCode === 0;
+    const response = await client.call<ProduceResponse>(now, 0, 11, message, tryMs).catch(ignoreNoResponse);
+    return response?.responses[0].partitionResponses[0].errorCode === 0;
   });
   const ms = produced - killedAtMs;
   await backAgain(cluster, leader, name);
@@ -128,6 +128,6 @@ async function again(attempt: (turn: number) => Promise<boolean>): Promise<numbe
 
 async function backAgain(cluster: BenchCluster, nodeId: number, topic: string): Promise<void> {
   await cluster.startNode(nodeId);
-  const isr = await cluster.client.isrOf(topic).catch(ignoreNoAnswer);
+  const isr = await cluster.client.isrOf(topic).catch(ignoreNoResponse);
   await untilInSync(cluster.client, topic, isr?.size ?? 1, cluster.nodes.length);
 }

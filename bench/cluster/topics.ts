@@ -7,7 +7,7 @@ import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { deleteTopic } from '../load/topics.ts';
 import type { BenchCluster } from './cluster.ts';
-import { type ClusterClient, NoAnswer } from './cluster-client.ts';
+import { type ClusterClient, NoResponse } from './cluster-client.ts';
 
 const createTopics = { key: 19, version: 7 };
 /** By the topic's id, as the load is. */
@@ -31,10 +31,10 @@ export async function createClusterTopic(
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }];
   const created = await untilTrue(`creating ${name}`, async () => {
     const message = { topics, timeoutMs: 10_000, validateOnly: false };
-    const answer = await client
+    const response = await client
       .call<CreateTopicsResponse>(ids[0], createTopics.key, createTopics.version, message, 15_000)
-      .catch(ignoreNoAnswer);
-    const [topic] = answer?.topics ?? [];
+      .catch(ignoreNoResponse);
+    const [topic] = response?.topics ?? [];
     return topic?.errorCode === 0 ? topic : null;
   });
   await untilInSync(client, name, partitions, replicas);
@@ -50,7 +50,7 @@ export async function untilInSync(
   replicas: number,
 ): Promise<void> {
   await untilTrue(`replicas of ${name} in sync`, async () => {
-    const isr = await client.isrOf(name).catch(ignoreNoAnswer);
+    const isr = await client.isrOf(name).catch(ignoreNoResponse);
     return isr?.size === partitions && [...isr.values()].every((ids) => ids.length === replicas) ? isr : null;
   });
 }
@@ -74,12 +74,12 @@ async function untilWritten(client: ClusterClient, { name, id, partitions }: Top
     const message = { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData };
     const endOffset = await untilTrue(`writing to ${name}-${index}`, async () => {
       client.forgetLeader(name, index);
-      const leader = await client.leaderOf(name, index).catch(ignoreNoAnswer);
+      const leader = await client.leaderOf(name, index).catch(ignoreNoResponse);
       if (leader === null) return null;
-      const answer = await client
+      const response = await client
         .call<ProduceResponse>(leader, produce.key, produce.version, message, 15_000)
-        .catch(ignoreNoAnswer);
-      const written = answer?.responses[0]?.partitionResponses[0];
+        .catch(ignoreNoResponse);
+      const written = response?.responses[0]?.partitionResponses[0];
       return written?.errorCode === 0 ? Number(written.baseOffset) + 1 : null;
     });
     endOffsets.push(endOffset);
@@ -100,14 +100,14 @@ export async function deleteClusterTopic({ nodes }: BenchCluster, topic: Topic):
 async function untilTrue<T>(what: string, ask: () => Promise<T | null>): Promise<T> {
   const giveUpAtMs = performance.now() + giveUpMs;
   for (;;) {
-    const answer = await ask();
-    if (answer !== null) return answer;
+    const response = await ask();
+    if (response !== null) return response;
     if (performance.now() > giveUpAtMs) throw new Error(`${what} took more than ${giveUpMs / 1000} s`);
     await sleep(20);
   }
 }
 
-export function ignoreNoAnswer(error: unknown): null {
-  if (error instanceof NoAnswer) return null;
+export function ignoreNoResponse(error: unknown): null {
+  if (error instanceof NoResponse) return null;
   throw error;
 }

@@ -29,7 +29,7 @@ export interface Comparison {
 }
 
 /** More rounds than these add time and no insight. */
-const mostRounds = 50;
+const maxRounds = 50;
 
 export function compareRuns(
   before: ReadonlyMap<string, Run>,
@@ -58,7 +58,7 @@ function compareFigure(before: Run, after: Run, figure: string, options: Compare
     [a, b] = [valuesOf(before, 'ours', figure), valuesOf(after, 'ours', figure)];
   }
   if (a.length === 0 || b.length === 0) return null;
-  [a, b] = [a.slice(0, mostRounds), b.slice(0, mostRounds)];
+  [a, b] = [a.slice(0, maxRounds), b.slice(0, maxRounds)];
   return { workload: before.workload, figure, basis, ...judge(a, b, lowerIsBetter(figure), options) };
 }
 

@@ -36,12 +36,12 @@ function doubledRanks(values: readonly number[]): number[] {
 
 /** In how many ways so many of the ranks can be chosen, by their sum. */
 function waysToSum(ranks: readonly number[], chosen: number): Float64Array {
-  const most = ranks.reduce((sum, rank) => sum + rank, 0);
-  const ways = Array.from({ length: chosen + 1 }, () => new Float64Array(most + 1));
+  const max = ranks.reduce((sum, rank) => sum + rank, 0);
+  const ways = Array.from({ length: chosen + 1 }, () => new Float64Array(max + 1));
   ways[0][0] = 1;
   for (const rank of ranks) {
     for (let count = chosen; count > 0; count--) {
-      for (let sum = most; sum >= rank; sum--) ways[count][sum] += ways[count - 1][sum - rank];
+      for (let sum = max; sum >= rank; sum--) ways[count][sum] += ways[count - 1][sum - rank];
     }
   }
   return ways[chosen];

@@ -65,7 +65,7 @@ async function untilBalanced(client: WireClient, topic: Topic, groupId: string, 
 async function beat(client: WireClient, topic: Topic, groupId: string, member: Member) {
   const { memberId, epoch, partitions } = member;
   const owned = partitions.length === 0 ? [] : [{ topicId: topic.id, partitions }];
-  const answer = await client.call<ConsumerGroupHeartbeatResponse>(
+  const response = await client.call<ConsumerGroupHeartbeatResponse>(
     consumerGroupHeartbeat.key,
     consumerGroupHeartbeat.version,
     {
@@ -76,8 +76,8 @@ async function beat(client: WireClient, topic: Topic, groupId: string, member: M
       ...(epoch === 0 ? { rebalanceTimeoutMs: 300_000, subscribedTopicNames: [topic.name] } : {}),
     },
   );
-  if (answer.errorCode !== 0) throw new Error(`a heartbeat of ${groupId}: error ${answer.errorCode}`);
-  const { memberEpoch, heartbeatIntervalMs, assignment } = answer;
+  if (response.errorCode !== 0) throw new Error(`a heartbeat of ${groupId}: error ${response.errorCode}`);
+  const { memberEpoch, heartbeatIntervalMs, assignment } = response;
   member.epoch = memberEpoch;
   if (assignment !== null) member.partitions = assignment.topicPartitions.flatMap((each) => each.partitions).sort();
   return { heartbeatIntervalMs, isChanged: member.partitions.join() !== partitions.join() };

@@ -2,7 +2,7 @@
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { type Batch, type BatchShape, batchOf } from './batches.ts';
 import type { Topic } from './topic.ts';
-import { encodeAnswer, encodeFrame } from './wire-client.ts';
+import { encodeFrame, encodeResponse } from './wire-client.ts';
 
 /** The client holds them all. */
 const maxFrameBytes = 512 * 1024 * 1024;
@@ -17,7 +17,7 @@ export interface FrameSet {
   /** A frame and the connection that sends it, round and round with the others of that connection. */
   readonly frames: readonly { readonly connection: number; readonly bytes: Buffer }[];
   /** Answers by the number that stands in a frame's client id. */
-  readonly answers: readonly Buffer[];
+  readonly responses: readonly Buffer[];
   /** Where an answer has its first error code. */
   readonly errorAt: number;
 }
@@ -46,10 +46,10 @@ export async function produceFrames(load: ProduceLoad): Promise<FrameSet> {
       if (partition % nodes === connection % nodes) frames.push({ connection, bytes: byPartition[partition] });
     }
   }
-  const answers = [];
-  for (let index = 0; index < topic.partitions; index++) answers.push(await produceAnswer(topic, index, 0));
-  const errorAt = acks === 0 ? 0 : whereTheyDiffer(answers[0], await produceAnswer(topic, 0, 1));
-  return { frames, answers, errorAt };
+  const responses = [];
+  for (let index = 0; index < topic.partitions; index++) responses.push(await produceResponse(topic, index, 0));
+  const errorAt = acks === 0 ? 0 : whereTheyDiffer(responses[0], await produceResponse(topic, 0, 1));
+  return { frames, responses, errorAt };
 }
 
 /**
@@ -74,8 +74,8 @@ export async function multiPartitionFrames(
   const frames = Array.from({ length: connections }, (_, connection) =>
     requests.map((_, turn) => ({ connection, bytes: requests[(connection + turn) % requests.length] })),
   ).flat();
-  const [good, bad] = await Promise.all([0, 1].map((code) => produceAnswer(topic, 0, code, batchesPerRequest)));
-  return { frames, answers: [], errorAt: acks === 0 ? 0 : whereTheyDiffer(good, bad) };
+  const [good, bad] = await Promise.all([0, 1].map((code) => produceResponse(topic, 0, code, batchesPerRequest)));
+  return { frames, responses: [], errorAt: acks === 0 ? 0 : whereTheyDiffer(good, bad) };
 }
 
 export function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
@@ -91,7 +91,7 @@ function produceRequest(
   return encodeFrame(produceKey, loadVersions.produce, acks === 0 ? '-1' : String(partitionData[0].index), body);
 }
 
-function produceAnswer(topic: Topic, first: number, errorCode: number, count = 1): Promise<Buffer> {
+function produceResponse(topic: Topic, first: number, errorCode: number, count = 1): Promise<Buffer> {
   const partitionResponses = Array.from({ length: count }, (_, at) => ({
     index: first + at,
     errorCode,
@@ -99,7 +99,7 @@ function produceAnswer(topic: Topic, first: number, errorCode: number, count = 1
     logStartOffset: 0n,
   }));
   const responses = [{ name: topic.name, topicId: topic.id, partitionResponses }];
-  return encodeAnswer(produceKey, loadVersions.produce, { responses });
+  return encodeResponse(produceKey, loadVersions.produce, { responses });
 }
 
 export interface FetchLoad {
@@ -121,10 +121,10 @@ export async function fetchFrames(load: FetchLoad): Promise<FrameSet> {
       frames.push({ connection, bytes: await fetchFrame(load, connection, at * batch.records) });
     }
   }
-  const answers = [];
+  const responses = [];
   for (let connection = 0; connection < connections; connection++)
-    answers.push(await fetchAnswer(load, connection, step, 0));
-  return { frames, answers, errorAt: whereTheyDiffer(answers[0], await fetchAnswer(load, 0, step, 1)) };
+    responses.push(await fetchResponse(load, connection, step, 0));
+  return { frames, responses, errorAt: whereTheyDiffer(responses[0], await fetchResponse(load, 0, step, 1)) };
 }
 
 function share(load: FetchLoad, connection: number): number[] {
@@ -155,7 +155,7 @@ function fetchFrame(load: FetchLoad, connection: number, offset: number): Promis
   return encodeFrame(fetchKey, loadVersions.fetch, String(connection), body);
 }
 
-function fetchAnswer(load: FetchLoad, connection: number, batches: number, errorCode: number): Promise<Buffer> {
+function fetchResponse(load: FetchLoad, connection: number, batches: number, errorCode: number): Promise<Buffer> {
   const records = Buffer.concat(Array.from({ length: batches }, () => load.batch.bytes));
   const partitions = share(load, connection).map((partitionIndex) => ({
     partitionIndex,
@@ -168,7 +168,7 @@ function fetchAnswer(load: FetchLoad, connection: number, batches: number, error
     records,
   }));
   const responses = [{ topic: load.topic.name, topicId: load.topic.id, partitions }];
-  return encodeAnswer(fetchKey, loadVersions.fetch, { responses });
+  return encodeResponse(fetchKey, loadVersions.fetch, { responses });
 }
 
 export interface LatencySpec {
@@ -189,12 +189,12 @@ export async function latencySpec(topic: Topic, recordBytes: number, acks: numbe
     frames.push({ connection, bytes: await produceFrame(topic, connection, bytes, acks) });
     frames.push({ connection, bytes: await tailFrame(topic, [connection], topic.endOffsets?.[connection] ?? 0) });
   }
-  const short = await tailAnswer(topic, 1);
-  const long = await tailAnswer(topic, 2);
+  const short = await tailResponse(topic, 1);
+  const long = await tailResponse(topic, 2);
   // The size in front differs too: the length of the records is what differs next.
   const recordsAt = whereTheyDiffer(short.subarray(4), long.subarray(4)) + 4 - 2;
   const offsetAt = whereTheyDiffer(await tailFrame(topic, [0], 0), await tailFrame(topic, [0], 1)) - 6;
-  const errorAt = whereTheyDiffer(await produceAnswer(topic, 0, 0), await produceAnswer(topic, 0, 1));
+  const errorAt = whereTheyDiffer(await produceResponse(topic, 0, 0), await produceResponse(topic, 0, 1));
   return { frames, offsetAt, recordsAt, errorAt };
 }
 
@@ -216,7 +216,7 @@ export async function tailSpec(topic: Topic, connections: number, partitionBytes
   const offsetAt = whereTheyDiffer(await tailFrame(topic, [0], 0), await tailFrame(topic, [0], 1)) - 6;
   const [none, one] = await Promise.all(
     [[], [{ partitionIndex: 0 }]].map((partitions) =>
-      encodeAnswer(fetchKey, fixedFetchVersion, { responses: [{ topic: topic.name, partitions }] }),
+      encodeResponse(fetchKey, fixedFetchVersion, { responses: [{ topic: topic.name, partitions }] }),
     ),
   );
   // The size in front differs too.
@@ -257,11 +257,11 @@ function tailFrame(
   return encodeFrame(fetchKey, fixedFetchVersion, 'latency', body);
 }
 
-function tailAnswer(topic: Topic, recordsLength: number): Promise<Buffer> {
+function tailResponse(topic: Topic, recordsLength: number): Promise<Buffer> {
   const partitions = [
     { partitionIndex: 0, abortedTransactions: null, preferredReadReplica: -1, records: new Uint8Array(recordsLength) },
   ];
-  return encodeAnswer(fetchKey, fixedFetchVersion, { responses: [{ topic: topic.name, partitions }] });
+  return encodeResponse(fetchKey, fixedFetchVersion, { responses: [{ topic: topic.name, partitions }] });
 }
 
 /** Where two answers differ that are the same but for an error code of 0 and 1: its second byte. */

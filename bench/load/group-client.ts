@@ -4,7 +4,7 @@ import type { OffsetCommitResponse } from '../../engine/protocol/generated/offse
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
 import { patienceMs, pause } from './patience.ts';
 import type { Topic } from './topic.ts';
-import { encodeAnswer, encodeFrame, WireClient } from './wire-client.ts';
+import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
 const offsetCommit = { key: 8, version: 8 };
 const findCoordinator = { key: 10, version: 4 };
@@ -37,12 +37,12 @@ export async function commitFrames(topic: Topic, connections: number, groups: re
     const bytes = await encodeFrame(offsetCommit.key, offsetCommit.version, '0', commitOf(topic, group, index));
     frames.push({ connection: index % connections, bytes });
   }
-  const answer = (errorCode: number): Promise<Buffer> => {
+  const respond = (errorCode: number): Promise<Buffer> => {
     const topics = [{ name: topic.name, partitions: [{ partitionIndex: 0, errorCode }] }];
-    return encodeAnswer(offsetCommit.key, offsetCommit.version, { topics });
+    return encodeResponse(offsetCommit.key, offsetCommit.version, { topics });
   };
-  const good = await answer(0);
-  return { frames, answers: [good], errorAt: whereTheyDiffer(good, await answer(1)) };
+  const good = await respond(0);
+  return { frames, responses: [good], errorAt: whereTheyDiffer(good, await respond(1)) };
 }
 
 /** Looks for the coordinators of the groups, which makes the offsets topic, and waits until all take commits. */

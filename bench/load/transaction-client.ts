@@ -14,7 +14,7 @@ import { type BatchShape, transactionalBatch } from './batches.ts';
 import { whereTheyDiffer } from './frames.ts';
 import { runProgram } from './run-program.ts';
 import type { Topic } from './topic.ts';
-import { encodeAnswer, encodeFrame, WireClient } from './wire-client.ts';
+import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
 /** From these versions on, a client need not add partitions, and EndTxn returns its next epoch (KIP-890). */
 const produce = { key: 0, version: 13 };
@@ -105,15 +105,15 @@ async function startProducers(port: number, name: string, count: number): Promis
 async function untilCodeIs0<T extends { readonly errorCode: number }>(what: string, ask: () => Promise<T>): Promise<T> {
   const giveUpAtMs = performance.now() + patienceMs;
   for (;;) {
-    const answer = await ask();
-    if (answer.errorCode === 0) return answer;
-    if (performance.now() > giveUpAtMs) throw new Error(`${what}: error ${answer.errorCode} for ${patienceMs} ms`);
+    const response = await ask();
+    if (response.errorCode === 0) return response;
+    if (performance.now() > giveUpAtMs) throw new Error(`${what}: error ${response.errorCode} for ${patienceMs} ms`);
     await sleep(20);
   }
 }
 
 async function headOf(topic: Topic, { producers, partitions }: TransactionLoad): Promise<Buffer> {
-  const answer = (failed: number): Promise<Buffer> => {
+  const respond = (failed: number): Promise<Buffer> => {
     const partitionResponses = Array.from({ length: partitions }, (_, index) => ({
       index,
       errorCode: Number(index === failed),
@@ -121,12 +121,12 @@ async function headOf(topic: Topic, { producers, partitions }: TransactionLoad):
       logStartOffset: 0n,
     }));
     const responses = [{ name: topic.name, topicId: topic.id, partitionResponses }];
-    return encodeAnswer(produce.key, produce.version, { responses });
+    return encodeResponse(produce.key, produce.version, { responses });
   };
-  const good = await answer(-1);
-  const errorAt = whereTheyDiffer(good, await answer(0));
-  const errorStep = partitions === 1 ? 0 : whereTheyDiffer(good, await answer(1)) - errorAt;
-  const end = (errorCode: number) => encodeAnswer(endTransaction.key, endTransaction.version, { errorCode });
+  const good = await respond(-1);
+  const errorAt = whereTheyDiffer(good, await respond(0));
+  const errorStep = partitions === 1 ? 0 : whereTheyDiffer(good, await respond(1)) - errorAt;
+  const end = (errorCode: number) => encodeResponse(endTransaction.key, endTransaction.version, { errorCode });
   const endErrorAt = whereTheyDiffer(await end(0), await end(1));
   return words(producers, partitions, errorAt, errorStep, endErrorAt);
 }

@@ -18,7 +18,7 @@ export async function encodeFrame(apiKey: number, version: number, clientId: str
 }
 
 /** A whole answer, its size in front. */
-export async function encodeAnswer(apiKey: number, version: number, body: object): Promise<Buffer> {
+export async function encodeResponse(apiKey: number, version: number, body: object): Promise<Buffer> {
   const row = apiRow(apiKey);
   const codec = await row.loadResponse();
   const writer = new Writer();
@@ -69,8 +69,8 @@ export class WireClient {
 
   /** Sends a request and decodes its answer. */
   async call<T>(apiKey: number, version: number, body: object): Promise<T> {
-    const answer = await this.send(await encodeFrame(apiKey, version, 'bench', body));
-    const reader = new Reader(answer);
+    const response = await this.send(await encodeFrame(apiKey, version, 'bench', body));
+    const reader = new Reader(response);
     decodeResponseHeader(reader, apiRow(apiKey).responseHeaderVersion(version));
     const codec = await apiRow(apiKey).loadResponse();
     return codec.decode(reader, version) as T;

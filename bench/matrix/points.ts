@@ -112,19 +112,19 @@ export function allPoints(): Point[] {
 }
 
 /** A point, and those that differ from it along one axis. */
-function sweeps(centre: Point, along: readonly Axis[]): Point[] {
+function sweeps(center: Point, along: readonly Axis[]): Point[] {
   const others = along
     .filter((axis) => axis !== 'batch')
     .flatMap((axis) =>
-      axes[axis].filter((value) => value !== centre[axis]).map((value) => ({ ...centre, [axis]: value })),
+      axes[axis].filter((value) => value !== center[axis]).map((value) => ({ ...center, [axis]: value })),
     );
-  return [centre, ...others];
+  return [center, ...others];
 }
 
 /** A gigabyte of frames in the client, or of requests begun in the broker, measures the machine's memory. */
-const mostBytes = 128 * 1024 * 1024;
+const maxBytes = 128 * 1024 * 1024;
 
 function isAffordable(point: Point): boolean {
   const bytes = batchShapes[point.batch].batchBytes ?? 0;
-  return Math.max(Number(point.partitions), Number(point.connections)) * bytes <= mostBytes;
+  return Math.max(Number(point.partitions), Number(point.connections)) * bytes <= maxBytes;
 }

@@ -26,12 +26,12 @@ export function register(bench: Bench): void {
     })),
   };
   encodeMetadataResponse(writer, metadata, metadataVersion);
-  const answer = writer.toBytes().slice();
+  const response = writer.toBytes().slice();
   bench.add('Metadata response, 60 partitions: encode', () => {
     encodeMetadataResponse(writer.reset(), metadata, metadataVersion);
   });
   bench.add('Metadata response, 60 partitions: decode', () => {
-    decodeMetadataResponse(new Reader(answer), metadataVersion);
+    decodeMetadataResponse(new Reader(response), metadataVersion);
   });
   const request = new Writer();
   const partitionData = [{ index: 3, records: new Uint8Array(65_536) }];

@@ -59,10 +59,10 @@ await runMain(async () => {
     },
   });
   if (values.help) return void process.stdout.write(usage);
-  const whole = (flag: 'nodes' | 'warm-minutes' | 'minutes' | 'rate', least: number): number => {
+  const whole = (flag: 'nodes' | 'warm-minutes' | 'minutes' | 'rate', min: number): number => {
     const value = Number(values[flag]);
-    if (Number.isInteger(value) && value >= least) return value;
-    throw new Error(`--${flag} takes a whole number of at least ${least}, not ${values[flag]}`);
+    if (Number.isInteger(value) && value >= min) return value;
+    throw new Error(`--${flag} takes a whole number of at least ${min}, not ${values[flag]}`);
   };
   const rate = values.rate === undefined ? null : whole('rate', 1);
   const shape = { nodes: whole('nodes', 1), warmMinutes: whole('warm-minutes', 0), minutes: whole('minutes', 1), rate };

@@ -31,10 +31,10 @@ const categoryGap = 12;
 
 export function barChart(chart: Chart): Markup {
   const all = chart.categories.map(({ bars }) => Math.max(0, ...bars.map(({ spread }) => endOf(spread))));
-  const most = Math.max(...all);
+  const max = Math.max(...all);
   let top = 0;
   const groups = chart.categories.map((category, index) => {
-    const group = drawCategory(category, top, chart.scale === 'common' ? most : all[index]);
+    const group = drawCategory(category, top, chart.scale === 'common' ? max : all[index]);
     top += labelHeight + category.bars.length * barStep + categoryGap;
     return group;
   });
@@ -53,8 +53,8 @@ export function showSpread({ median, low, high, rounds }: Spread): string {
   return rounds === 1 ? show(median) : `${show(median)} (${show(low)}–${show(high)})`;
 }
 
-function drawCategory({ label, unit, note, bars }: Category, top: number, most: number): Markup {
-  const scaled = (value: number) => (most > 0 && Number.isFinite(value) ? (Math.max(0, value) / most) * barsWidth : 0);
+function drawCategory({ label, unit, note, bars }: Category, top: number, max: number): Markup {
+  const scaled = (value: number) => (max > 0 && Number.isFinite(value) ? (Math.max(0, value) / max) * barsWidth : 0);
   const drawn = bars.map(({ target, spread }, index) => {
     const y = top + labelHeight + index * barStep;
     const middle = y + barHeight / 2;

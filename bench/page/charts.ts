@@ -146,8 +146,8 @@ function sweepsOf(runs: readonly Run[]): Group[] {
     const batches = axes.batch.map((batch) => ({ ...basePoints[kind], batch }));
     return [
       sweepOf('batch', basePoints[kind], measured),
-      ...batches.flatMap((centre) =>
-        axisNames.filter((axis) => axis !== 'batch').map((axis) => sweepOf(axis, centre, measured)),
+      ...batches.flatMap((center) =>
+        axisNames.filter((axis) => axis !== 'batch').map((axis) => sweepOf(axis, center, measured)),
       ),
     ].filter(({ runs }) => runs.length > 1);
   });
@@ -171,23 +171,23 @@ const axisTitles: Readonly<Record<Axis, string>> = {
   keyed: 'keys',
 };
 
-function sweepOf(axis: Axis, centre: Point, measured: readonly Run[]): Group {
+function sweepOf(axis: Axis, center: Point, measured: readonly Run[]): Group {
   const others = axisNames.filter((one) => one !== axis);
   const order = (run: Run) => (axes[axis] as readonly string[]).indexOf(run.point![axis]);
   const runs = measured
-    .filter(({ point }) => others.every((one) => point![one] === centre[one]))
+    .filter(({ point }) => others.every((one) => point![one] === center[one]))
     .sort((a, b) => order(a) - order(b) || byNumbers(a.point![axis], b.point![axis]));
   // Compressed bytes are not the bytes that were produced: records are what codecs have in common. The sink inflates none.
-  const isCodec = axis === 'codec' && centre.kind === 'produce';
+  const isCodec = axis === 'codec' && center.kind === 'produce';
   const figure = isCodec ? 'records/s' : 'MB/s';
   const among = isCodec ? targets.filter((target) => target !== 'sink') : targets;
   const categories = runs.flatMap((run) => {
     const value = run.point![axis];
     return categoryOf(run, figure, axis === 'batch' ? batchNames[value] : value, among) ?? [];
   });
-  const title = `${centre.kind === 'fetch' ? 'Fetch' : 'Produce'} by ${axisTitles[axis]}`;
+  const title = `${center.kind === 'fetch' ? 'Fetch' : 'Produce'} by ${axisTitles[axis]}`;
   const chart: Chart = {
-    title: axis === 'batch' ? title : `${title}: ${batchNames[centre.batch]}`,
+    title: axis === 'batch' ? title : `${title}: ${batchNames[center.batch]}`,
     categories,
     scale: axis === 'batch' ? 'each' : 'common',
   };

@@ -27,7 +27,7 @@ const portsWanted = 100 + 2 * joining;
 const idleMs = 3000;
 const connectionsPerNode = 2;
 const patienceMs = 300_000;
-const mostMoved = 100_000;
+const maxMoved = 100_000;
 /** Partitions that one request moves. */
 const movedAtOnce = 5000;
 const alterReassignments = { key: 45, version: 0 };
@@ -38,10 +38,10 @@ export async function liveInCluster(options: Options, replicas: number, said: (s
   const { steps } = cluster;
   try {
     await cluster.live();
-    return { figures: steps.figures, ended: undefined, course: steps.watch.end() };
+    return { figures: steps.figures, ended: undefined, timeline: steps.watch.end() };
   } catch (error) {
     const ended = error instanceof Error ? error.message : String(error);
-    return { figures: steps.figures, ended, course: steps.watch.end() };
+    return { figures: steps.figures, ended, timeline: steps.watch.end() };
   } finally {
     await cluster.end();
   }
@@ -200,7 +200,7 @@ class Cluster {
 
   /** Moves whole partitions of the first topics, until the controller has no move under way. */
   private async move(): Promise<void> {
-    const count = Math.min(mostMoved, this.partitions);
+    const count = Math.min(maxMoved, this.partitions);
     const parts = Array.from({ length: Math.ceil(count / movedAtOnce) }, (_, part) => part * movedAtOnce);
     await this.each(1, parts, async (client, from) => {
       const topics = [];
@@ -213,12 +213,14 @@ class Cluster {
         topics.push({ name: `t${first / partitionsPerTopic}`, partitions });
       }
       const { key, version } = alterReassignments;
-      const answer = await client.call<AlterPartitionReassignmentsResponse>(key, version, {
+      const response = await client.call<AlterPartitionReassignmentsResponse>(key, version, {
         timeoutMs: 60_000,
         topics,
       });
-      const refused = answer.responses.flatMap(({ partitions }) => partitions).find(({ errorCode }) => errorCode !== 0);
-      const code = answer.errorCode || (refused?.errorCode ?? 0);
+      const refused = response.responses
+        .flatMap(({ partitions }) => partitions)
+        .find(({ errorCode }) => errorCode !== 0);
+      const code = response.errorCode || (refused?.errorCode ?? 0);
       if (code !== 0) throw new Error(`partitions cannot be moved: ${code} ${refused?.errorMessage ?? ''}`);
     });
     await this.each(1, [0], async (client) => {

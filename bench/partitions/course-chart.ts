@@ -1,6 +1,6 @@
 /** A run as an SVG chart: memory, files, processors and holds over time, with the names of the steps. */
 import { type Markup, markup } from '../page/markup.ts';
-import type { Course } from './watch.ts';
+import type { Scenario } from './watch.ts';
 
 const width = 960;
 const left = 64;
@@ -8,23 +8,23 @@ const right = 12;
 const top = 40;
 const height = 110;
 const gap = 34;
-const colours = ['#1f7a6d', '#c0662b', '#5b6fb5', '#a8457a', '#7a8a1f', '#62686d'];
+const colors = ['#1f7a6d', '#c0662b', '#5b6fb5', '#a8457a', '#7a8a1f', '#62686d'];
 
 interface Panel {
   readonly title: string;
-  readonly most: number;
+  readonly max: number;
   readonly drawn: (x: (atMs: number) => number, y: (value: number) => number) => readonly Markup[];
 }
 
-export function courseChart(title: string, course: Course): string {
-  const { moments, steps, holds } = course;
+export function timelineChart(title: string, timeline: Scenario): string {
+  const { moments, steps, holds } = timeline;
   const endMs = Math.max(1, moments.at(-1)?.atMs ?? 0, ...holds.map(({ atMs }) => atMs));
   const x = (atMs: number): number => left + (Math.max(0, atMs) / endMs) * (width - left - right);
   const panels = [
-    line('resident memory, MB', course, ({ residentMb }) => residentMb),
-    line('open files', course, ({ files }) => files),
-    line('processors in use', course, ({ processors }) => processors),
-    holdsPanel(course),
+    line('resident memory, MB', timeline, ({ residentMb }) => residentMb),
+    line('open files', timeline, ({ files }) => files),
+    line('processors in use', timeline, ({ processors }) => processors),
+    holdsPanel(timeline),
   ];
   const whole = top + panels.length * (height + gap);
   const marks = steps.map(({ name, fromMs }, index) => {
@@ -44,43 +44,43 @@ ${drawn}
 `.text;
 }
 
-function drawPanel({ title, most, drawn }: Panel, from: number, x: (atMs: number) => number): Markup {
-  const y = (value: number): number => from + height - (Math.min(value, most) / most) * (height - 14);
+function drawPanel({ title, max, drawn }: Panel, from: number, x: (atMs: number) => number): Markup {
+  const y = (value: number): number => from + height - (Math.min(value, max) / max) * (height - 14);
   return markup`<g>
 <path d="M${left} ${from + height}H${width - right}" stroke="#d9dbd7"/>
 <text x="${left}" y="${from + 9}" fill="#1d1f21">${title}</text>
-<text x="${left - 6}" y="${y(most) + 4}" text-anchor="end" fill="#62686d">${show(most)}</text>
+<text x="${left - 6}" y="${y(max) + 4}" text-anchor="end" fill="#62686d">${show(max)}</text>
 <text x="${left - 6}" y="${from + height}" text-anchor="end" fill="#62686d">0</text>
 ${drawn(x, y)}
 </g>`;
 }
 
-function line(title: string, { moments }: Course, of: (moment: Course['moments'][number]) => number): Panel {
-  const most = Math.max(1, ...moments.map(of));
+function line(title: string, { moments }: Scenario, of: (moment: Scenario['moments'][number]) => number): Panel {
+  const max = Math.max(1, ...moments.map(of));
   return {
     title,
-    most,
+    max,
     drawn: (x, y) => {
       const points = moments.map((moment) => `${x(moment.atMs).toFixed(1)},${y(of(moment)).toFixed(1)}`).join(' ');
-      return [markup`<polyline points="${points}" fill="none" stroke="${colours[0]!}" stroke-width="1.5"/>`];
+      return [markup`<polyline points="${points}" fill="none" stroke="${colors[0]!}" stroke-width="1.5"/>`];
     },
   };
 }
 
-function holdsPanel({ holds }: Course): Panel {
+function holdsPanel({ holds }: Scenario): Panel {
   const threads = [...new Set(holds.map(({ thread }) => thread))].sort();
-  const colour = (thread: string): string => colours[threads.indexOf(thread) % colours.length]!;
+  const color = (thread: string): string => colors[threads.indexOf(thread) % colors.length]!;
   return {
     title: 'longest time for which a thread did not return to its event loop, ms of its processor time',
-    most: Math.max(50, ...holds.map(({ ms }) => ms)),
+    max: Math.max(50, ...holds.map(({ ms }) => ms)),
     drawn: (x, y) => [
       ...holds.map(
         ({ atMs, thread, ms }) =>
-          markup`<path d="M${x(atMs)} ${y(0)}V${y(ms)}" stroke="${colour(thread)}" stroke-width="1.5"/>`,
+          markup`<path d="M${x(atMs)} ${y(0)}V${y(ms)}" stroke="${color(thread)}" stroke-width="1.5"/>`,
       ),
       ...threads.map(
         (thread, index) =>
-          markup`<text x="${left + 130 * index}" y="${y(0) + 14}" fill="${colour(thread)}">${thread}</text>`,
+          markup`<text x="${left + 130 * index}" y="${y(0) + 14}" fill="${color(thread)}">${thread}</text>`,
       ),
     ],
   };

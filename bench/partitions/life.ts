@@ -12,7 +12,7 @@ import type { Target } from '../target.ts';
 import { createTopic, partitionsPerTopic, produceOne, sampleOf } from './requests.ts';
 import { SteadyClient, steadyPartitions, steadyTopic } from './steady-client.ts';
 import { Steps } from './steps.ts';
-import type { Course } from './watch.ts';
+import type { Scenario } from './watch.ts';
 
 const connections = 4;
 const idleMs = 3000;
@@ -27,7 +27,7 @@ const reasons = /Too many open files|Map failed|OutOfMemoryError[^\n]*|Cannot al
 export interface Life {
   readonly figures: Record<string, number>;
   readonly ended: string | undefined;
-  readonly course: Course;
+  readonly timeline: Scenario;
 }
 
 export async function liveWith(name: 'ours' | 'peer', options: Options, said: (step: string) => void): Promise<Life> {
@@ -36,11 +36,11 @@ export async function liveWith(name: 'ours' | 'peer', options: Options, said: (s
   const { steps } = node;
   try {
     await node.live();
-    return { figures: steps.figures, ended: undefined, course: steps.watch.end() };
+    return { figures: steps.figures, ended: undefined, timeline: steps.watch.end() };
   } catch (error) {
     const why = reasons.exec(await node.kill())?.[0] ?? 'its log names no limit of the system';
     const ended = `${error instanceof Error ? error.message : String(error)} (${why})`;
-    return { figures: steps.figures, ended, course: steps.watch.end() };
+    return { figures: steps.figures, ended, timeline: steps.watch.end() };
   } finally {
     await node.kill();
     rmSync(files.directory, { recursive: true, force: true, maxRetries: 10 });
@@ -135,10 +135,10 @@ class Node {
     return this.each(sampleOf(this.partitions), async (client, partition) => {
       const giveUpAtMs = performance.now() + patienceMs;
       for (;;) {
-        const refusal = await produceOne(client, partition);
-        if (refusal === 0) return;
+        const errorCode = await produceOne(client, partition);
+        if (errorCode === 0) return;
         if (performance.now() > giveUpAtMs)
-          throw new Error(`partition ${partition} refuses a record: error ${refusal}`);
+          throw new Error(`partition ${partition} refuses a record: error ${errorCode}`);
         await sleep(10);
       }
     });

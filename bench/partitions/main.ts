@@ -8,7 +8,7 @@ import { targetNames } from '../page/bars.ts';
 import { Progress } from '../progress.ts';
 import { lineOf, type Measured, type RunResult, record, tableOf } from '../report.ts';
 import { liveInCluster } from './cluster-life.ts';
-import { courseChart } from './course-chart.ts';
+import { timelineChart } from './course-chart.ts';
 import { liveWith } from './life.ts';
 
 const usage = `usage: npm run bench:partitions -- [options]
@@ -43,7 +43,7 @@ async function run(options: Options, nodes: number, replicas: number): Promise<v
     if (life.ended !== undefined) ended[name] = life.ended;
     const chart = join(dirname(options.results), `partitions-${name}-${shape.join('-').replaceAll('=', '')}.svg`);
     mkdirSync(dirname(chart), { recursive: true });
-    writeFileSync(chart, courseChart(`${targetNames[name]}: partitions ${shape.join(' ')}`, life.course));
+    writeFileSync(chart, timelineChart(`${targetNames[name]}: partitions ${shape.join(' ')}`, life.timeline));
     progress.note(`the course of the run: ${chart}`);
   }
   const result: RunResult = { workload: `partitions ${shape.join(' ')}`, rounds, details: { ended } };

@@ -48,8 +48,8 @@ export async function createTopic(
   };
   const giveUpAtMs = performance.now() + createTimeoutMs;
   for (let isAgain = false; ; isAgain = true) {
-    const answer = await client.call<CreateTopicsResponse>(createTopics.key, createTopics.version, body);
-    const { errorCode, errorMessage } = answer.topics[0]!;
+    const response = await client.call<CreateTopicsResponse>(createTopics.key, createTopics.version, body);
+    const { errorCode, errorMessage } = response.topics[0]!;
     if (errorCode === 0 || (isAgain && errorCode === alreadyExists)) return;
     if (!controllerAway.has(errorCode) || performance.now() > giveUpAtMs) {
       throw new Error(`topic ${name} was refused: ${errorCode} ${errorMessage ?? ''}`);
@@ -69,8 +69,8 @@ export async function produceOne(client: WireClient, partition: number): Promise
   const partitionData = [{ index: partition % partitionsPerTopic, records: bytes }];
   const topicData = [{ name: `t${Math.floor(partition / partitionsPerTopic)}`, partitionData }];
   const body = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData };
-  const answer = await client.call<ProduceResponse>(produce.key, produce.version, body);
-  const code = answer.responses[0]!.partitionResponses[0]!.errorCode;
+  const response = await client.call<ProduceResponse>(produce.key, produce.version, body);
+  const code = response.responses[0]!.partitionResponses[0]!.errorCode;
   if (code !== 0 && !notYet.has(code)) throw new Error(`partition ${partition} refuses a record: error ${code}`);
   return code;
 }

@@ -55,9 +55,9 @@ export class SteadyClient {
 
   private async ask(message: 'take' | 'end'): Promise<Waits> {
     this.worker.postMessage(message);
-    const [answer] = (await once(this.worker, 'message')) as [{ waitsMs: number[]; failure: string | null }];
-    if (answer.failure !== null) throw new Error(`the steady client failed: ${answer.failure}`);
-    const waitsMs = answer.waitsMs.sort((a, b) => a - b);
+    const [response] = (await once(this.worker, 'message')) as [{ waitsMs: number[]; failure: string | null }];
+    if (response.failure !== null) throw new Error(`the steady client failed: ${response.failure}`);
+    const waitsMs = response.waitsMs.sort((a, b) => a - b);
     return { p99Ms: waitsMs[Math.floor(waitsMs.length * 0.99)] ?? 0, maxMs: waitsMs.at(-1) ?? 0 };
   }
 }

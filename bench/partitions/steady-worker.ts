@@ -29,9 +29,9 @@ async function clientOf(port: number): Promise<WireClient> {
 async function one(index: number, dueMs: number): Promise<void> {
   const { port, body } = requests[index % requests.length]!;
   const client = await clientOf(port);
-  const answer = await client.call<ProduceResponse>(produce.key, produce.version, body);
+  const response = await client.call<ProduceResponse>(produce.key, produce.version, body);
   waitsMs.push(performance.now() - dueMs);
-  const code = answer.responses[0]?.partitionResponses[0]?.errorCode;
+  const code = response.responses[0]?.partitionResponses[0]?.errorCode;
   if (code !== 0) failure ??= `error ${code}`;
 }
 

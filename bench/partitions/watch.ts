@@ -26,7 +26,7 @@ export interface Step {
   readonly fromMs: number;
 }
 
-export interface Course {
+export interface Scenario {
   readonly moments: readonly Moment[];
   readonly holds: readonly Hold[];
   readonly steps: readonly Step[];
@@ -74,7 +74,7 @@ export class Watch {
     return this.moments.at(-1)!.residentMb;
   }
 
-  end(): Course {
+  end(): Scenario {
     clearInterval(this.timer);
     return { moments: this.moments, holds: this.holds(), steps: this.steps };
   }

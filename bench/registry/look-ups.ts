@@ -31,11 +31,11 @@ export class HttpClient implements Disposable {
     const startedAt = performance.now();
     const { promise, resolve, reject } = Promise.withResolvers<number>();
     const method = body === undefined ? 'GET' : 'POST';
-    const asked = request({ host: '127.0.0.1', port: this.port, path, method, agent: this.agent }, (answer) => {
-      answer.resume();
-      answer.once('end', () => {
-        if (answer.statusCode === 200) resolve((performance.now() - startedAt) * 1000);
-        else reject(new Error(`${method} ${path} was answered with status ${answer.statusCode}`));
+    const asked = request({ host: '127.0.0.1', port: this.port, path, method, agent: this.agent }, (response) => {
+      response.resume();
+      response.once('end', () => {
+        if (response.statusCode === 200) resolve((performance.now() - startedAt) * 1000);
+        else reject(new Error(`${method} ${path} was answered with status ${response.statusCode}`));
       });
     });
     asked.once('error', reject);

@@ -8,12 +8,12 @@ import type { SaslClients } from '../../engine/security/sasl/sasl-clients.ts';
 const lookEveryMs = 2;
 
 /** Begins `begin` so many times a second, with at most `most` of them at a time. Returns how many were begun. */
-async function atRate(perSecond: number, seconds: number, most: number, begin: () => Promise<void>): Promise<number> {
+async function atRate(perSecond: number, seconds: number, max: number, begin: () => Promise<void>): Promise<number> {
   const startedAt = performance.now();
   let [begun, running] = [0, 0];
   let failure: unknown;
   for (let at = 0; at < seconds; at = (performance.now() - startedAt) / 1000) {
-    for (; begun < at * perSecond && running < most; begun += 1) {
+    for (; begun < at * perSecond && running < max; begun += 1) {
       running += 1;
       begin()
         .catch((error) => {
@@ -31,17 +31,23 @@ async function atRate(perSecond: number, seconds: number, most: number, begin: (
 }
 
 /** Returns the log-ins a second that were reached. */
-export async function logInOften(port: number, tls: TlsClient, logIn: SaslClients, perSecond: number, seconds: number) {
+export async function authenticateOften(
+  port: number,
+  tls: TlsClient,
+  login: SaslClients,
+  perSecond: number,
+  seconds: number,
+) {
   const options: ConnectionOptions = {
     clientId: 'bench',
     connectTimeoutMs: 30_000,
     requestTimeoutMs: 30_000,
-    maxAnswerBytes: 1024 * 1024,
+    maxResponseBytes: 1024 * 1024,
     tls: async () => tls,
   };
   const begun = await atRate(perSecond, seconds, 100, async () => {
     await using connection = await ClientConnection.open({ host: 'localhost', port }, options);
-    await connection.logIn(logIn);
+    await connection.authenticate(login);
   });
   return begun / seconds;
 }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TlsClient } from '../../engine/io/net/tls-client.ts';
-import { ownLogIn } from '../../test/support/nodes/sasl-properties.ts';
+import { ownAuthentication } from '../../test/support/nodes/sasl-properties.ts';
 import { TrialCertificates } from '../../test/support/nodes/trial-certificates.ts';
 import { createTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
@@ -11,15 +11,15 @@ import { SteadyClient, steadyPartitions, steadyTopic } from '../partitions/stead
 import { Watch } from '../partitions/watch.ts';
 import { startOurs } from '../peer/ours.ts';
 import type { Measured } from '../report.ts';
-import { logInOften, neverFinish } from './load.ts';
+import { authenticateOften, neverFinish } from './load.ts';
 import { writeSecureFiles } from './node-files.ts';
 
 const seconds = 15;
-const logInsPerSecond = 300;
+const loginsPerSecond = 300;
 const unfinishedPerSecond = 5000;
 const user = { username: 'bench', password: 'bench-secret' };
 
-export async function measureLogIns(options: Options): Promise<Measured> {
+export async function measureLogins(options: Options): Promise<Measured> {
   const certificates = new TrialCertificates();
   const files = await writeSecureFiles(options, certificates, 'SASL_SSL');
   const { port, securePort } = files;
@@ -51,7 +51,13 @@ export async function measureLogIns(options: Options): Promise<Measured> {
   const tls = new TlsClient(certificates.material(null));
   const cpuBefore = watch.cpuSeconds();
   await step('log-ins', async () => {
-    const reached = await logInOften(securePort, tls, ownLogIn('SCRAM-SHA-256', user), logInsPerSecond, seconds);
+    const reached = await authenticateOften(
+      securePort,
+      tls,
+      ownAuthentication('SCRAM-SHA-256', user),
+      loginsPerSecond,
+      seconds,
+    );
     figures['log-ins/s'] = reached;
     figures['CPU ms a log-in'] = ((watch.cpuSeconds() - cpuBefore) * 1000) / (reached * seconds);
   });

@@ -1,7 +1,7 @@
 /** `npm run bench:security`: what encryption and log-ins cost. */
 import { usualWarmSeconds } from '../options.ts';
 import { runParts } from '../run-parts.ts';
-import { measureLogIns } from './log-ins.ts';
+import { measureLogins } from './log-ins.ts';
 import { measureTls } from './tls.ts';
 
-await runParts({ authentication: measureLogIns, tls: measureTls }, ['--warm', String(usualWarmSeconds)]);
+await runParts({ authentication: measureLogins, tls: measureTls }, ['--warm', String(usualWarmSeconds)]);

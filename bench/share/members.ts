@@ -60,13 +60,13 @@ export class LoadMember {
   /** Accepts what it holds and locks more, with one request. Answers how many records it has now. */
   async fetch({ maxRecords, isStrict }: LockLimit): Promise<number> {
     const limits = { maxWaitMs: fetchWaitMs, minBytes: 1, maxBytes: 1024 * 1024, maxRecords, batchSize: maxRecords };
-    const answer = await this.broker.call(apiKey.ShareFetch, {
+    const response = await this.broker.call(apiKey.ShareFetch, {
       ...this.nextRequest(),
       ...limits,
       shareAcquireMode: Number(isStrict),
     });
-    refuseError(answer.errorCode, 'ShareFetch', answer.errorMessage);
-    const data = answer.responses[0]?.partitions[0];
+    refuseError(response.errorCode, 'ShareFetch', response.errorMessage);
+    const data = response.responses[0]?.partitions[0];
     if (data === undefined) return 0;
     refuseError(data.acknowledgeErrorCode, 'an acknowledgement', data.acknowledgeErrorMessage);
     refuseError(data.errorCode, 'ShareFetch', data.errorMessage);
@@ -77,8 +77,8 @@ export class LoadMember {
   /** Accepts what it holds, and waits until the broker has stored that. */
   async accept(): Promise<void> {
     if (this.locked.length === 0) return;
-    const answer = await this.broker.call(apiKey.ShareAcknowledge, this.nextRequest());
-    refuseError(answer.errorCode || answer.responses[0].partitions[0].errorCode, 'ShareAcknowledge');
+    const response = await this.broker.call(apiKey.ShareAcknowledge, this.nextRequest());
+    refuseError(response.errorCode || response.responses[0].partitions[0].errorCode, 'ShareAcknowledge');
   }
 
   async leave(): Promise<void> {

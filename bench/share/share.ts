@@ -85,13 +85,13 @@ async function fill(port: number, gb: number): Promise<{ readonly topic: Topic; 
 }
 
 /** Each member accepts its records with its next fetch, until the time is over or `most` records are locked. */
-async function consume({ members, limit, options, cpuUs }: ShareRound, most: number): Promise<Figures> {
+async function consume({ members, limit, options, cpuUs }: ShareRound, max: number): Promise<Figures> {
   const startMs = performance.now();
   const endMs = startMs + options.seconds * 1000;
   let [total, lastMs, longestWaitMs, starved] = [0, startMs, 0, 0];
   const work = async (member: LoadMember): Promise<void> => {
     let [own, servedMs] = [0, startMs];
-    while (total < most && performance.now() < endMs) {
+    while (total < max && performance.now() < endMs) {
       const count = await member.fetch(limit);
       const nowMs = performance.now();
       // What comes after the end is what others have left behind, and says nothing of fairness.
@@ -107,7 +107,7 @@ async function consume({ members, limit, options, cpuUs }: ShareRound, most: num
   };
   await Promise.all(members.map(work));
   return {
-    'records/s': total / ((total < most ? endMs - startMs : lastMs - startMs) / 1000),
+    'records/s': total / ((total < max ? endMs - startMs : lastMs - startMs) / 1000),
     'broker CPU us/record': cpuUs() / total,
     'longest wait of a member ms': longestWaitMs,
     'starved members': starved,

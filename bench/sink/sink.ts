@@ -12,15 +12,15 @@ import { collect, type Target, target } from '../target.ts';
 /** With `storedIn`, the sink writes everything that it reads to files there. They grow without end, or are reused. */
 export async function startSink(frames: FrameSet, storedIn: string | null = null, isEndless = true): Promise<Target> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-sink-'));
-  const answers = join(directory, 'answers');
+  const responses = join(directory, 'answers');
   writeNumbered(
-    answers,
-    frames.answers.map((bytes, number) => ({ number, bytes })),
+    responses,
+    frames.responses.map((bytes, number) => ({ number, bytes })),
   );
   const port = await freePort();
   const command = compile('sink/sink.c');
   const args = [
-    answers,
+    responses,
     String(port),
     String(availableParallelism()),
     ...(storedIn === null ? [] : [storedIn, isEndless ? 'keep' : 'reuse']),

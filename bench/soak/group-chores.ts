@@ -14,8 +14,8 @@ const leaves = (turn: number): boolean => turn % 5 !== 4;
 async function commit(visitor: Visitor, node: number, memberId: string, epoch: number): Promise<void> {
   const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 1n }] }];
   const request = { groupId: visitor.name, memberId, generationIdOrMemberEpoch: epoch, topics };
-  const answer = await visitor.ask(node, apiKey.OffsetCommit, 9, request);
-  expectNoError('OffsetCommit', answer.topics[0]?.partitions[0]?.errorCode);
+  const response = await visitor.ask(node, apiKey.OffsetCommit, 9, request);
+  expectNoError('OffsetCommit', response.topics[0]?.partitions[0]?.errorCode);
 }
 
 export async function classicGroup(visitor: Visitor, turn: number): Promise<void> {
@@ -65,10 +65,10 @@ export async function shareGroup(visitor: Visitor, turn: number): Promise<void> 
   let memberEpoch = 0;
   await visitor.until('assignment', async () => {
     const request = { ...member, memberEpoch, subscribedTopicNames: [topic] };
-    const answer = await visitor.ask(node, apiKey.ShareGroupHeartbeat, 1, request);
-    expectNoError('ShareGroupHeartbeat', answer.errorCode);
-    memberEpoch = answer.memberEpoch;
-    return answer.assignment?.topicPartitions[0];
+    const response = await visitor.ask(node, apiKey.ShareGroupHeartbeat, 1, request);
+    expectNoError('ShareGroupHeartbeat', response.errorCode);
+    memberEpoch = response.memberEpoch;
+    return response.assignment?.topicPartitions[0];
   });
   const place = await visitor.place(topic);
   const { topicId, partition: partitionIndex, leader } = place;
@@ -78,15 +78,15 @@ export async function shareGroup(visitor: Visitor, turn: number): Promise<void> 
     const limits = { maxWaitMs: 100, minBytes: 1, maxRecords: 500, batchSize: 500 };
     const topics = [{ topicId, partitions: [{ partitionIndex }] }];
     const request = { ...member, ...limits, shareSessionEpoch: shareSessionEpoch++, topics };
-    const answer = await visitor.ask(leader, apiKey.ShareFetch, 1, request);
-    expectNoError('ShareFetch', answer.errorCode);
-    return answer.responses[0]?.partitions[0]?.acquiredRecords[0];
+    const response = await visitor.ask(leader, apiKey.ShareFetch, 1, request);
+    expectNoError('ShareFetch', response.errorCode);
+    return response.responses[0]?.partitions[0]?.acquiredRecords[0];
   });
   if (!leaves(turn)) return;
   const acknowledgementBatches = [{ firstOffset, lastOffset, acknowledgeTypes: [acknowledgeType.accept] }];
   const topics = [{ topicId, partitions: [{ partitionIndex, acknowledgementBatches }] }];
-  const answer = await visitor.ask(leader, apiKey.ShareAcknowledge, 1, { ...member, shareSessionEpoch: -1, topics });
-  expectNoError('ShareAcknowledge', answer.responses[0]?.partitions[0]?.errorCode);
+  const response = await visitor.ask(leader, apiKey.ShareAcknowledge, 1, { ...member, shareSessionEpoch: -1, topics });
+  expectNoError('ShareAcknowledge', response.responses[0]?.partitions[0]?.errorCode);
   await visitor.ask(node, apiKey.ShareGroupHeartbeat, 1, { ...member, memberEpoch: -1 });
 }
 

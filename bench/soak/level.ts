@@ -1,6 +1,6 @@
 /** The judgement of a soak: whether each series stays level, and whether the chores were done. */
 import { show, spread } from '../figures.ts';
-import type { Course } from './soak.ts';
+import type { Scenario } from './soak.ts';
 import { keptBeats } from './stage.ts';
 
 export interface Series {
@@ -13,9 +13,9 @@ export interface Series {
 }
 
 /** In a shorter run, logs are still filling after the first quarter. */
-export const leastBeats = 12 * keptBeats;
+export const minBeats = 12 * keptBeats;
 /** Restarts make some visits fail. */
-const mostFailedShare = 0.1;
+const maxFailedShare = 0.1;
 
 /**
  * By the end of a series' name: the factor and the amount by which it may rise. A series that grows steadily from
@@ -29,7 +29,7 @@ const allowances: readonly (readonly [ending: string, factor: number, amount: nu
   ['', 1.2, 5],
 ];
 
-export function seriesOf({ samples }: Pick<Course, 'samples'>): Series[] {
+export function seriesOf({ samples }: Pick<Scenario, 'samples'>): Series[] {
   const endMs = samples.at(-1)?.atMs ?? 0;
   return [...new Set(samples.flatMap(({ values }) => Object.keys(values)))].map((name) => {
     const points = samples.flatMap(({ atMs, values }) => (name in values ? [[atMs, values[name]] as const] : []));
@@ -44,15 +44,15 @@ export function seriesOf({ samples }: Pick<Course, 'samples'>): Series[] {
   });
 }
 
-export function isLongEnough({ samples, beatMs }: Course): boolean {
-  return (samples.at(-1)?.atMs ?? 0) >= leastBeats * beatMs;
+export function isLongEnough({ samples, beatMs }: Scenario): boolean {
+  return (samples.at(-1)?.atMs ?? 0) >= minBeats * beatMs;
 }
 
 /** Empty if all is well. Growth counts only in a run that is long enough. */
-export function complaintsOf(course: Course): string[] {
-  const growing = isLongEnough(course) ? seriesOf(course).filter(({ isLevel }) => !isLevel) : [];
-  const failing = Object.entries(course.tallies).filter(([, { done, failed }]) => {
-    return done === 0 || failed > 2 + mostFailedShare * (done + failed);
+export function complaintsOf(timeline: Scenario): string[] {
+  const growing = isLongEnough(timeline) ? seriesOf(timeline).filter(({ isLevel }) => !isLevel) : [];
+  const failing = Object.entries(timeline.tallies).filter(([, { done, failed }]) => {
+    return done === 0 || failed > 2 + maxFailedShare * (done + failed);
   });
   return [
     ...growing.map(({ name, early, late }) => `${name} grows from ${show(early)} to ${show(late)}`),
@@ -62,22 +62,22 @@ export function complaintsOf(course: Course): string[] {
   ];
 }
 
-export function verdictOf(course: Course): string {
-  const allWell = isLongEnough(course) ? 'everything stays level' : 'the run was too short to judge growth';
-  return complaintsOf(course).join('; ') || allWell;
+export function verdictOf(timeline: Scenario): string {
+  const allWell = isLongEnough(timeline) ? 'everything stays level' : 'the run was too short to judge growth';
+  return complaintsOf(timeline).join('; ') || allWell;
 }
 
 /** The series and the chores, for people. */
-export function summaryOf(course: Course): string {
+export function summaryOf(timeline: Scenario): string {
   const row = (name: string, first: string, second: string, note = ''): string =>
     `${name.padEnd(36)}${first.padStart(14)}${second.padStart(14)}  ${note}`.trimEnd();
-  const verdict = (isLevel: boolean): string => (isLongEnough(course) ? (isLevel ? 'level' : 'GROWS') : '');
+  const verdict = (isLevel: boolean): string => (isLongEnough(timeline) ? (isLevel ? 'level' : 'GROWS') : '');
   return [
     row('median', '2nd quarter', '4th quarter'),
-    ...seriesOf(course).map(({ name, early, late, isLevel }) => row(name, show(early), show(late), verdict(isLevel))),
+    ...seriesOf(timeline).map(({ name, early, late, isLevel }) => row(name, show(early), show(late), verdict(isLevel))),
     '',
     row('chore', 'done', 'failed'),
-    ...Object.entries(course.tallies).map(([name, { done, failed, lastSetback }]) => {
+    ...Object.entries(timeline.tallies).map(([name, { done, failed, lastSetback }]) => {
       return row(name, String(done), String(failed), lastSetback);
     }),
     '',

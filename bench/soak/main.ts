@@ -6,13 +6,13 @@ import { parseArgs } from 'node:util';
 import { exitOnSignals } from '../children.ts';
 import { readProperties } from '../options.ts';
 import { runMain } from '../run-main.ts';
-import { leastBeats } from './level.ts';
+import { minBeats } from './level.ts';
 import { judge, saverOf } from './outcome.ts';
 import { RealStage } from './real-stage.ts';
 import { Soak } from './soak.ts';
 
 const usage = `usage: npm run soak -- [options]
-  --minutes N      how long it runs (240); growth is judged in runs of more than ${leastBeats / 60}
+  --minutes N      how long it runs (240); growth is judged in runs of more than ${minBeats / 60}
   --out PATH       the chart is PATH.svg and the samples are PATH.json, both written as it runs (results/soak)
   --log-root DIR   where the logs and the tier lie (the directory for temporary files)
   --property k=v   for the nodes' server.properties; may be repeated
@@ -39,9 +39,9 @@ async function main(): Promise<void> {
   await using stage = await RealStage.start(root, readProperties(values.property));
   process.once('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
   const soak = new Soak(stage);
-  const { course } = soak;
+  const { timeline } = soak;
   process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the course so far.\n`);
-  await soak.run(minutes * 60_000, () => course.samples.length % 6 === 0 && save(course));
-  save(course);
-  judge(course);
+  await soak.run(minutes * 60_000, () => timeline.samples.length % 6 === 0 && save(timeline));
+  save(timeline);
+  judge(timeline);
 }

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import { cpuSeconds, residentMb } from '../process-stats.ts';
 import { type Link, lastingNode, type Stage, soakProperties } from './stage.ts';
@@ -46,10 +46,10 @@ export class RealStage implements Stage, AsyncDisposable {
 
   async link(clientId: string): Promise<Link> {
     const bootstrap = `127.0.0.1:${this.cluster.targetOf(lastingNode).port}`;
-    const client = await connect({ bootstrap, clientId, callTimeoutMs }).catch(unanswered);
+    const client = await connect({ bootstrap, clientId, callTimeoutMs }).catch(pending);
     if (client === null) throw new Setback(`node ${lastingNode} takes no connection`);
     return {
-      send: (node, key, newestVersion, request) => client.call(key, request, { node, newestVersion }).catch(unanswered),
+      send: (node, key, newestVersion, request) => client.call(key, request, { node, newestVersion }).catch(pending),
       close: () => client.close(),
     };
   }
@@ -82,8 +82,8 @@ export class RealStage implements Stage, AsyncDisposable {
   }
 }
 
-function unanswered(error: unknown): null {
-  if (error instanceof NoAnswer || error instanceof KafkaError) return null;
+function pending(error: unknown): null {
+  if (error instanceof NoResponse || error instanceof KafkaError) return null;
   throw error;
 }
 

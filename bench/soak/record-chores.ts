@@ -60,8 +60,8 @@ export async function write(
     );
   }
   const topicData = [{ name: topic, partitionData: [{ index: partition, records: builder.build(checksum) }] }];
-  const answer = await visitor.ask(leader, apiKey.Produce, 12, { transactionalId, acks: -1, timeoutMs, topicData });
-  const result = answer.responses[0]?.partitionResponses[0];
+  const response = await visitor.ask(leader, apiKey.Produce, 12, { transactionalId, acks: -1, timeoutMs, topicData });
+  const result = response.responses[0]?.partitionResponses[0];
   expectNoError(`writing to ${topic}`, result?.errorCode);
   return result.baseOffset;
 }
@@ -79,9 +79,9 @@ async function read(visitor: Visitor, { topic, partition, leader }: Place, fetch
 
 async function newWriter(visitor: Visitor, node: number, transactionalId: string | null): Promise<Required<Writer>> {
   const request = { transactionalId, transactionTimeoutMs: 10_000 };
-  const answer = await visitor.ask(node, apiKey.InitProducerId, 4, request);
-  expectNoError('InitProducerId', answer.errorCode);
-  return { producerId: answer.producerId, producerEpoch: answer.producerEpoch, transactionalId };
+  const response = await visitor.ask(node, apiKey.InitProducerId, 4, request);
+  expectNoError('InitProducerId', response.errorCode);
+  return { producerId: response.producerId, producerEpoch: response.producerEpoch, transactionalId };
 }
 
 export async function idempotentProducer(visitor: Visitor, turn: number): Promise<void> {
@@ -95,8 +95,8 @@ export async function transaction(visitor: Visitor, turn: number): Promise<void>
   const writer = { ...(await newWriter(visitor, node, visitor.name)), transactionalId: visitor.name };
   await write(visitor, await visitor.place('table'), [{ key: `account-${turn % 5}` }], writer);
   if (turn % 10 === 9) return;
-  const answer = await visitor.ask(node, apiKey.EndTxn, 5, { ...writer, committed: turn % 4 !== 3 });
-  expectNoError('EndTxn', answer.errorCode);
+  const response = await visitor.ask(node, apiKey.EndTxn, 5, { ...writer, committed: turn % 4 !== 3 });
+  expectNoError('EndTxn', response.errorCode);
 }
 
 /** Some keys are written again and again; others come once and are deleted. */
@@ -120,8 +120,8 @@ export async function tier(visitor: Visitor): Promise<void> {
   await write(visitor, place, [{}, {}, {}]);
   const timestamp = BigInt(visitor.stage.wallMs() - (keptBeats - 10) * visitor.stage.beatMs);
   const topics = [{ name: place.topic, partitions: [{ partitionIndex: place.partition, timestamp }] }];
-  const answer = await visitor.ask(place.leader, apiKey.ListOffsets, 10, { replicaId: -1, topics, timeoutMs });
-  const found = answer.topics[0]?.partitions[0];
+  const response = await visitor.ask(place.leader, apiKey.ListOffsets, 10, { replicaId: -1, topics, timeoutMs });
+  const found = response.topics[0]?.partitions[0];
   expectNoError('ListOffsets', found?.errorCode);
   await read(visitor, place, found.offset);
 }

@@ -29,7 +29,7 @@ export interface Tally {
   lastSetback: string;
 }
 
-export interface Course {
+export interface Scenario {
   readonly beatMs: number;
   readonly samples: { readonly atMs: number; readonly values: Readonly<Record<string, number>> }[];
   readonly restartsAtMs: number[];
@@ -38,7 +38,7 @@ export interface Course {
 }
 
 export class Soak {
-  readonly course: Course;
+  readonly timeline: Scenario;
   private readonly stage: Stage;
   private startedMs = 0;
   private endMs = 0;
@@ -46,7 +46,7 @@ export class Soak {
 
   constructor(stage: Stage) {
     this.stage = stage;
-    this.course = { beatMs: stage.beatMs, samples: [], restartsAtMs: [], tallies: {} };
+    this.timeline = { beatMs: stage.beatMs, samples: [], restartsAtMs: [], tallies: {} };
   }
 
   /** `sampled` is called after each sample. */
@@ -56,7 +56,7 @@ export class Soak {
     for (const [name, keys] of Object.entries(records.lastingTopics(stage.beatMs))) {
       await steady.until(`topic ${name}`, () => this.attempt('setup', () => records.createTopic(steady, name, keys)));
     }
-    delete this.course.tallies.setup;
+    delete this.timeline.tallies.setup;
     this.startedMs = stage.monotonicMs();
     this.endMs = this.startedMs + forMs;
     const visits = Object.entries(chores).map(([name, [beats, chore]]) =>
@@ -86,8 +86,8 @@ export class Soak {
 
   /** True if it went well. */
   private async attempt(name: string, act: () => Promise<void>): Promise<true | undefined> {
-    this.course.tallies[name] ??= { done: 0, failed: 0, lastSetback: '' };
-    const tally = this.course.tallies[name];
+    this.timeline.tallies[name] ??= { done: 0, failed: 0, lastSetback: '' };
+    const tally = this.timeline.tallies[name];
     try {
       await act();
       tally.done++;
@@ -117,7 +117,7 @@ export class Soak {
 
   /** Nodes 2 and 3 take turns: each is stopped, and the next time killed. */
   private restart(turn: number): Promise<void> {
-    this.course.restartsAtMs.push(this.stage.monotonicMs() - this.startedMs);
+    this.timeline.restartsAtMs.push(this.stage.monotonicMs() - this.startedMs);
     return this.stage.restart(2 + (turn % 2), turn % 4 >= 2);
   }
 
@@ -133,7 +133,7 @@ export class Soak {
       ...(await topicSizes(visitor)),
       ...(await counts(visitor)),
     };
-    this.course.samples.push({ atMs: this.stage.monotonicMs() - this.startedMs, values });
+    this.timeline.samples.push({ atMs: this.stage.monotonicMs() - this.startedMs, values });
   }
 }
 

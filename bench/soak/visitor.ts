@@ -21,7 +21,7 @@ export interface Place {
   readonly leader: number;
 }
 
-const mostTries = 20;
+const maxAttempts = 20;
 const tryAgainMs = 500;
 
 /** All its calls throw Setback. */
@@ -46,19 +46,19 @@ export class Visitor implements AsyncDisposable {
     version: number,
     request: RequestOf<Key>,
   ): Promise<ResponseOf<Key>> {
-    const answer = await this.link.send(node, key, version, request);
-    if (answer === null) throw new Setback(`node ${node} did not answer`);
-    return answer;
+    const response = await this.link.send(node, key, version, request);
+    if (response === null) throw new Setback(`node ${node} did not answer`);
+    return response;
   }
 
   /** Repeats a step until it has a result. */
   async until<T>(what: string, step: () => Promise<T | undefined>): Promise<T> {
-    for (let tries = 0; tries < mostTries; tries++) {
+    for (let tries = 0; tries < maxAttempts; tries++) {
       const result = await step();
       if (result !== undefined) return result;
       await this.stage.sleep(tryAgainMs);
     }
-    throw new Setback(`no ${what} after ${mostTries} tries`);
+    throw new Setback(`no ${what} after ${maxAttempts} tries`);
   }
 
   /** The partitions of a topic take turns by `turn`. */

@@ -127,5 +127,5 @@ async function topicsByDirectory({ target, files }: Broker): Promise<readonly [T
 /** One request after the other to each topic. Their names are as long, so the answers' error codes are at one place. */
 async function framesOf(topics: readonly Topic[], connections: number, { acks }: Options): Promise<FrameSet> {
   const sets = await Promise.all(topics.map((topic) => produceFrames({ topic, connections, shape, acks })));
-  return { frames: sets.flatMap(({ frames }) => frames), answers: [], errorAt: sets[0].errorAt };
+  return { frames: sets.flatMap(({ frames }) => frames), responses: [], errorAt: sets[0].errorAt };
 }

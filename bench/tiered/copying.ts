@@ -13,7 +13,7 @@ import { bucketOf, roundCountOf, secondsOf, segmentBytes, shape, startStage } fr
 const partitions = 2;
 const connections = 4;
 /** Segments stay on disk until they are copied, so a round ends here at the latest. */
-const mostBytes = 3e9;
+const maxBytes = 3e9;
 
 export async function measureCopying(options: Options, progress: Progress): Promise<Measured> {
   await using ends = new AsyncDisposableStack();
@@ -25,7 +25,7 @@ export async function measureCopying(options: Options, progress: Progress): Prom
     const configs = { 'segment.bytes': String(segmentBytes), 'remote.storage.enable': String(isTiered) };
     const topic = await createTopic(node.port, name, partitions, configs);
     const frames = await produceFrames({ topic, connections, shape, acks: 1 });
-    const times = { warmUpMs: 300, durationMs: secondsOf(options) * 1000, maxBytes: mostBytes };
+    const times = { warmUpMs: 300, durationMs: secondsOf(options) * 1000, maxBytes };
     const round = await runClient(node, frames, { connections, threads: 1, inFlight: 4, acks: 1, gather: 1, ...times });
     let tieredCount = 0;
     for (let at = 0; at < partitions; at++) tieredCount += (await lookUp(wire, name, at, -5)).offset + 1;

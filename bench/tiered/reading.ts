@@ -23,9 +23,9 @@ export async function measureReading(options: Options, progress: Progress): Prom
   const { node, wire } = stage;
   const batch = await batchOf(shape, 0);
   // The client's requests are made beforehand, so a segment must end where an answer does.
-  const answerBytes = partitionBytes - (partitionBytes % batch.bytes.length);
+  const responseBytes = partitionBytes - (partitionBytes % batch.bytes.length);
   const configs = {
-    'segment.bytes': String(segmentBytes - (segmentBytes % answerBytes)),
+    'segment.bytes': String(segmentBytes - (segmentBytes % responseBytes)),
     'remote.storage.enable': 'true',
   };
   const topic = await createTopic(node.port, name, 1, { ...configs, 'retention.ms': '-1' });

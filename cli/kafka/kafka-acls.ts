@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclAny } from '#engine/security/acl-codes.ts';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { isConfirmed } from '../kit/confirm.ts';
@@ -38,7 +38,7 @@ export const run: Command = async (parameters, streams) => {
     return 0;
   } catch (error) {
     if (error instanceof OptionError) throw error;
-    const isKnown = error instanceof KafkaError || error instanceof NoAnswer;
+    const isKnown = error instanceof KafkaError || error instanceof NoResponse;
     if (!isKnown && !(error instanceof CommandError)) throw error;
     stdout.write(`Error while executing ACL command: ${isKnown ? thrownText(error) : error.message}\n`);
     return 1;
@@ -80,12 +80,12 @@ async function remove(
 ): Promise<void> {
   for (const [resource, entries] of all) {
     const filter = `resource filter \`${resourceText(resource)}\`? (y/n)`;
-    const question =
+    const request =
       entries.length === 0
         ? `Are you sure you want to delete all ACLs for ${filter}`
         : `Are you sure you want to remove ACLs: \n ${texts(entries)}\n from ${filter}`;
     if (!isForced) {
-      streams.stdout.write(`${question}\n`);
+      streams.stdout.write(`${request}\n`);
       if (!(await isConfirmed(streams.stdin))) continue;
     }
     const filters = entries.length === 0 ? [filterOf(resource)] : entries.map((entry) => filterOf(resource, entry));
@@ -101,9 +101,9 @@ async function list(client: Client, options: ParsedOptions, stdout: Writable): P
     resources.length === 0 ? [{ ...everything, resourceNameFilter: null }] : resources.map((r) => filterOf(r));
   const found = new Map<string, readonly AclEntry[]>();
   for (const filter of filters) {
-    const answer = await client.call(apiKey.DescribeAcls, filter);
-    refuseError(answer.errorCode, 'DescribeAcls', answer.errorMessage);
-    for (const { acls, ...resource } of answer.resources) found.set(resourceText(resource), acls);
+    const response = await client.call(apiKey.DescribeAcls, filter);
+    refuseError(response.errorCode, 'DescribeAcls', response.errorMessage);
+    for (const { acls, ...resource } of response.resources) found.set(resourceText(resource), acls);
   }
   const users = options.values('principal').map(principalOf);
   const show = (isShown: (entry: AclEntry) => boolean): void => {

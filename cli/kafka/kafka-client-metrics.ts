@@ -6,7 +6,7 @@ import { randomUuid } from '#engine/protocol/uuid.ts';
 import { alterConfigs, type ConfigChanges } from '../../client/alter-configs.ts';
 import type { Client } from '../../client/client.ts';
 import { type ConfigResource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -64,7 +64,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     }
     return 0;
   } catch (error) {
-    const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoAnswer;
+    const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoResponse;
     if (!isForUser || error instanceof SettingsError) throw error;
     say(`Error while executing client metrics command : ${error instanceof KafkaError ? error.text : error.message}`);
     return 1;
@@ -101,9 +101,9 @@ function readChanges(given: ParsedOptions): ConfigChanges {
 
 /** By name. Throws KafkaError. */
 async function subscriptions(client: Client): Promise<string[]> {
-  const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.clientMetrics] });
-  refuseError(answer.errorCode, 'ListConfigResources');
-  return answer.configResources.map(({ resourceName }) => resourceName).sort();
+  const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.clientMetrics] });
+  refuseError(response.errorCode, 'ListConfigResources');
+  return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 
 async function describe(client: Client, asked: string | undefined, say: (line: string) => void): Promise<void> {

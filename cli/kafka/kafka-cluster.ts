@@ -97,8 +97,8 @@ async function unregister(client: Client, kind: 'Broker' | 'Controller', node: n
   try {
     if (kind === 'Controller') await unregisterController(client, node);
     else {
-      const answer = await client.call(apiKey.UnregisterBroker, { brokerId: node }, { controller: true });
-      refuseError(answer.errorCode, `broker ${node}`, answer.errorMessage);
+      const response = await client.call(apiKey.UnregisterBroker, { brokerId: node }, { controller: true });
+      refuseError(response.errorCode, `broker ${node}`, response.errorMessage);
     }
     return `${kind} ${node} is no longer registered.`;
   } catch (error) {

@@ -1,7 +1,7 @@
 /** `bin/kafka-configs.sh`: shows and changes configs. */
 
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -28,7 +28,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     }
     return 0;
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     throw new CommandError(
       `Error while executing config command with args '${parameters.join(' ')}'\n${thrownText(error)}`,
     );

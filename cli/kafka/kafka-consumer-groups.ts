@@ -1,6 +1,6 @@
 /** `bin/kafka-consumer-groups.sh`: lists, describes and deletes consumer groups, and changes their offsets. */
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -26,7 +26,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   try {
     await carryOut(client, options, output);
   } catch (error) {
-    if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoAnswer))
+    if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoResponse))
       throw error;
     output.say(failureText(error));
   }

@@ -3,7 +3,7 @@ import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -76,7 +76,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     await perform[action](client, options, say);
     return 0;
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     const text = thrownText(error);
     throw new CommandError(`${text.slice(text.indexOf(': ') + 2)}\n${text}`);
   }

@@ -4,7 +4,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
-import type { OffsetQuestion, Place } from '../../client/list-offsets.ts';
+import type { OffsetRequest, Place } from '../../client/list-offsets.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -58,16 +58,16 @@ export const run: Command = async (parameters, streams) => {
   }
 };
 
-/** Throws CommandError, KafkaError or NoAnswer. */
+/** Throws CommandError, KafkaError or NoResponse. */
 async function printOffsets(options: ParsedOptions, { stdout, stderr }: Streams): Promise<void> {
   const at = parseTime(options.value('time') ?? 'latest');
   const filter = partitionFilter(options);
   await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
-  const questions = await choosePartitions(client, filter, options.has('exclude-internal-topics'), at);
-  if (questions.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters');
+  const requests = await choosePartitions(client, filter, options.has('exclude-internal-topics'), at);
+  if (requests.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters');
   const lines: string[] = [];
-  for (const [index, outcome] of (await client.admin.tryOffsets(questions)).entries()) {
-    const { topic, partition } = questions[index]!;
+  for (const [index, outcome] of (await client.admin.tryOffsets(requests)).entries()) {
+    const { topic, partition } = requests[index]!;
     if (isError(outcome)) {
       const name = partitionName({ topic, partition });
       stderr.write(`Skip getting offsets for topic-partition ${name} due to error: ${thrownText(outcome)}\n`);
@@ -91,10 +91,10 @@ async function choosePartitions(
   filter: PartitionFilter,
   skipsInternal: boolean,
   at: Place,
-): Promise<OffsetQuestion[]> {
-  const answer = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
-  refuseError(answer.errorCode, 'Metadata');
-  const chosen = answer.topics.flatMap(({ name, isInternal, partitions }) => {
+): Promise<OffsetRequest[]> {
+  const response = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
+  refuseError(response.errorCode, 'Metadata');
+  const chosen = response.topics.flatMap(({ name, isInternal, partitions }) => {
     if (name === null || (skipsInternal && isInternal)) return [];
     const own = partitions.map(({ partitionIndex }) => partitionIndex).filter((partition) => filter(name, partition));
     return own.map((partition) => ({ topic: name, partition, at }));

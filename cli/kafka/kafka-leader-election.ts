@@ -114,9 +114,9 @@ async function elect(
       ? null
       : [...byTopic(partitions)].map(([topic, own]) => ({ topic, partitions: own.map(({ partition }) => partition) }));
   const request = { electionType: electionTypes[type], topicPartitions, timeoutMs: waitMs };
-  const answer = await client.call(apiKey.ElectLeaders, request, { controller: true });
-  refuseError(answer.errorCode, 'ElectLeaders');
-  const outcomes = answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+  const response = await client.call(apiKey.ElectLeaders, request, { controller: true });
+  refuseError(response.errorCode, 'ElectLeaders');
+  const outcomes = response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map((each) => {
       return { topic, partition: each.partitionId, code: each.errorCode, text: each.errorMessage };
     }),

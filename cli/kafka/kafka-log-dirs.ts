@@ -54,9 +54,9 @@ function parseId(text: string): number {
 
 /** All topics where none is named. Throws KafkaError. */
 async function describe(client: Client, broker: number, topics: ReadonlySet<string>) {
-  const answer = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node: broker });
-  refuseError(answer.errorCode, `log directories of broker ${broker}`);
-  const logDirs = answer.results.map(({ logDir, errorCode, topics: found }) => {
+  const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node: broker });
+  refuseError(response.errorCode, `log directories of broker ${broker}`);
+  const logDirs = response.results.map(({ logDir, errorCode, topics: found }) => {
     const chosen = found.filter(({ name }) => topics.size === 0 || topics.has(name)).sort(by(({ name }) => name));
     const partitions = chosen.flatMap(({ name, partitions: own }) =>
       own.sort(by(({ partitionIndex }) => partitionIndex)).map((each) => ({

@@ -79,18 +79,18 @@ async function verify(
   const brokers = [...new Set(partitions.flatMap(({ replicas }) => replicas))];
   let reportedAtMs = performance.now();
   for (;;) {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       brokers.map((node) => {
         const own = partitions.filter(({ replicas }) => replicas.includes(node));
         return fetchReplicas(client, node, own, settings);
       }),
     );
     for (const partition of partitions) {
-      partition.compare(answers.flatMap((each) => each.get(partition) ?? [])).forEach(say);
+      partition.compare(responses.flatMap((each) => each.get(partition) ?? [])).forEach(say);
     }
     if (performance.now() - reportedAtMs <= settings.reportMs) continue;
     reportedAtMs = performance.now();
-    const { lag, name, offset } = partitions.reduce((most, each) => (each.lag > most.lag ? each : most));
+    const { lag, name, offset } = partitions.reduce((max, each) => (each.lag > max.lag ? each : max));
     say(`max lag is ${lag} for partition ${name} at offset ${offset} among ${partitions.length} partitions`);
   }
 }

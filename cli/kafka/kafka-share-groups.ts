@@ -1,6 +1,6 @@
 /** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes where they begin. */
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -22,7 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     await carryOut(client, options, output);
   } catch (error) {
     const isOwn = error instanceof GroupCommandFailure;
-    if (!(isOwn || error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(isOwn || error instanceof KafkaError || error instanceof NoResponse)) throw error;
     // The status is 0, as that of Apache Kafka's command.
     output.say(`\nError: Executing share group command failed due to ${isOwn ? error.message : thrownText(error)}`);
   }

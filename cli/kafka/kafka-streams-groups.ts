@@ -1,6 +1,6 @@
 /** `bin/kafka-streams-groups.sh`: lists, describes and deletes streams groups, and changes their offsets. */
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -24,7 +24,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   try {
     return await carryOut(client, options, output);
   } catch (error) {
-    if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoAnswer))
+    if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoResponse))
       throw error;
     const reason = error instanceof GroupCommandFailure ? error.message : thrownText(error);
     output.say(`\nError: Executing streams group command failed due to ${reason}`);

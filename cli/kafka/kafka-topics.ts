@@ -1,5 +1,5 @@
 /** `bin/kafka-topics.sh`: creates, deletes, describes and lists topics. */
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -30,7 +30,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     else await deleteTopics(client, options);
     return 0;
   } catch (error) {
-    const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoAnswer;
+    const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoResponse;
     if (!isForUser || error instanceof SettingsError) throw error;
     // Scripts find it on standard output, as Apache Kafka's command writes it.
     say(`Error while executing topic command : ${error instanceof KafkaError ? error.text : error.message}`);

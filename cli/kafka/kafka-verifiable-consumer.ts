@@ -95,9 +95,9 @@ async function consume(
   tell: Tell,
   signal: AbortSignal,
 ): Promise<void> {
-  const most = given.limit('max-messages');
-  for (let count = 0; count < most && !signal.aborted; ) {
-    const records = await reader.read({ maxWaitMs: readWaitMs, maxRecords: Math.min(500, most - count) });
+  const max = given.limit('max-messages');
+  for (let count = 0; count < max && !signal.aborted; ) {
+    const records = await reader.read({ maxWaitMs: readWaitMs, maxRecords: Math.min(500, max - count) });
     if (records.length === 0) continue;
     count += records.length;
     if (given.has('verbose')) for (const record of records) tell('record_data', shown(record));

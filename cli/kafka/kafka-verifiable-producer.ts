@@ -56,12 +56,12 @@ async function produce(
 ): Promise<{ readonly sent: number; readonly acked: number }> {
   const topic = given.text('topic')!;
   const prefix = given.has('value-prefix') ? `${given.integer('value-prefix')}.` : '';
-  const [most, throughput] = [given.limit('max-messages'), given.limit('throughput')];
+  const [max, throughput] = [given.limit('max-messages'), given.limit('throughput')];
   const keyCount = given.integer('repeating-keys');
   const createdMs = given.integer('message-create-time') ?? -1;
   const counts = { sent: 0, acked: 0 };
   const startMs = performance.now();
-  while (counts.sent < most && !signal.aborted) {
+  while (counts.sent < max && !signal.aborted) {
     const elapsedMs = performance.now() - startMs;
     if (counts.sent > (elapsedMs * throughput) / 1000) {
       await sleep(1);

@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
 import { type ApiRow, apiKey, apiRow, apiTable } from '../../engine/protocol/api-table.ts';
 import { thrownText } from './exception-text.ts';
 import { kafkaVersion } from './option-program.ts';
@@ -26,11 +26,11 @@ export async function apiVersionsText(client: Client, node: Node): Promise<strin
   const name = `${node.host}:${node.port} (id: ${node.id} rack: ${node.rack} isFenced: ${node.isFenced})`;
   try {
     const request = { clientSoftwareName: 'millrace', clientSoftwareVersion: kafkaVersion };
-    const answer = await client.call(apiKey.ApiVersions, request, { node: node.id });
-    refuseError(answer.errorCode, 'ApiVersions');
-    return `${name} -> (\n\t${apiLines(answer.apiKeys).join(',\n\t')}\n)`;
+    const response = await client.call(apiKey.ApiVersions, request, { node: node.id });
+    refuseError(response.errorCode, 'ApiVersions');
+    return `${name} -> (\n\t${apiLines(response.apiKeys).join(',\n\t')}\n)`;
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     return `${name} -> ERROR: ${thrownText(error)}`;
   }
 }
@@ -43,14 +43,14 @@ function apiLines(ranges: readonly Range[]): string[] {
   return [...lines].sort(([a], [b]) => a - b).map(([, line]) => line);
 }
 
-function lineOf({ apiKey: key, minVersion: least, maxVersion: most }: Range, row: ApiRow | undefined): string {
-  const versions = least === most ? String(least) : `${least} to ${most}`;
+function lineOf({ apiKey: key, minVersion: min, maxVersion: max }: Range, row: ApiRow | undefined): string {
+  const versions = min === max ? String(min) : `${min} to ${max}`;
   if (row === undefined) return `UNKNOWN(${key}): ${versions}`;
-  const usable = Math.min(row.schemaMaxVersion, most);
+  const usable = Math.min(row.schemaMaxVersion, max);
   const use =
-    row.schemaMaxVersion < least
+    row.schemaMaxVersion < min
       ? 'unusable: node too new'
-      : most < row.schemaMinVersion
+      : max < row.schemaMinVersion
         ? 'unusable: node too old'
         : `usable: ${usable}`;
   return `${row.name}(${key}): ${versions} [${use}]`;

@@ -32,8 +32,8 @@ export async function addController(
   const { id, directoryId, listeners } = configuredController(properties);
   if (!isDryRun) {
     const request = { clusterId: null, timeoutMs, voterId: id, voterDirectoryId: directoryId, listeners };
-    const answer = await client.call(apiKey.AddRaftVoter, request, { controller: true, timeoutMs });
-    refuseError(answer.errorCode, 'AddRaftVoter', answer.errorMessage);
+    const response = await client.call(apiKey.AddRaftVoter, request, { controller: true, timeoutMs });
+    refuseError(response.errorCode, 'AddRaftVoter', response.errorMessage);
   }
   const endpoints = listeners.map(({ name, host, port }) => endpointText(name, host, port)).join(', ');
   const done = isDryRun ? 'DRY RUN of adding' : 'Added';
@@ -119,11 +119,15 @@ const notThere: ReadonlySet<number> = new Set([errorCode.UNSUPPORTED_VERSION, er
 
 async function removeVoter(client: Client, { id, directoryId, unregisters }: Removal): Promise<void> {
   const request = { clusterId: null, voterId: id, voterDirectoryId: directoryId };
-  const answer = await client.call(apiKey.RemoveRaftVoter, request, { controller: true, timeoutMs });
-  if (unregisters && notThere.has(answer.errorCode)) {
-    throw halfDone(`Failed to remove KRaft voter ${id}`, id, new KafkaError(answer.errorCode, '', answer.errorMessage));
+  const response = await client.call(apiKey.RemoveRaftVoter, request, { controller: true, timeoutMs });
+  if (unregisters && notThere.has(response.errorCode)) {
+    throw halfDone(
+      `Failed to remove KRaft voter ${id}`,
+      id,
+      new KafkaError(response.errorCode, '', response.errorMessage),
+    );
   }
-  refuseError(answer.errorCode, 'RemoveRaftVoter', answer.errorMessage);
+  refuseError(response.errorCode, 'RemoveRaftVoter', response.errorMessage);
 }
 
 async function unregisterRemoved(client: Client, id: number): Promise<void> {
@@ -142,6 +146,6 @@ function halfDone(what: string, id: number, { text }: KafkaError): CommandError 
 
 /** Throws KafkaError. */
 export async function unregisterController(client: Client, controllerId: number): Promise<void> {
-  const answer = await client.call(apiKey.UnregisterController, { controllerId }, { controller: true });
-  refuseError(answer.errorCode, `controller ${controllerId}`, answer.errorMessage);
+  const response = await client.call(apiKey.UnregisterController, { controllerId }, { controller: true });
+  refuseError(response.errorCode, `controller ${controllerId}`, response.errorMessage);
 }

@@ -34,7 +34,7 @@ function givenOnly<Settings extends object>(settings: Given<Settings>): Settings
  * Apache Kafka's producer has five small batches on their way where ours has one, which may be larger. Brokers take a
  * megabyte unless they are told otherwise.
  */
-const mostBatchBytes = 512 * 1024;
+const maxBatchBytes = 512 * 1024;
 
 /** Throws CommandError. */
 export function producerSettings(properties: PropertyValues): ProducerSettings {
@@ -48,7 +48,7 @@ export function producerSettings(properties: PropertyValues): ProducerSettings {
     compressionLevel: integerProperty(properties, `compression.${compression}.level`, 'INT', -131_072),
     lingerMs: integerProperty(properties, 'linger.ms', 'LONG'),
     batchBytes: integerProperty(properties, 'batch.size', 'INT'),
-    maxBatchBytes: Math.min(mostBatchBytes, integerProperty(properties, 'max.request.size', 'INT') ?? mostBatchBytes),
+    maxBatchBytes: Math.min(maxBatchBytes, integerProperty(properties, 'max.request.size', 'INT') ?? maxBatchBytes),
     isIdempotent: booleanProperty(properties, 'enable.idempotence'),
     deliveryTimeoutMs: integerProperty(properties, 'delivery.timeout.ms', 'INT'),
     bufferBytes: integerProperty(properties, 'buffer.memory', 'LONG'),

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../../client/client.ts';
-import { NoAnswer } from '../../client/errors.ts';
+import { NoResponse } from '../../client/errors.ts';
 import { type ConnectSettings, defaultSettings } from '../../client/settings.ts';
 import { digests } from '../../engine/io/digests.ts';
 import { fetchToken } from '../../engine/io/oauth-token.ts';
@@ -51,7 +51,7 @@ export function clientSettings(properties: ReadonlyMap<string, string>): Connect
   return {
     ...settings,
     ...(usesTls(protocol) ? { tls: certificatesOf(properties) } : {}),
-    ...(usesSasl(protocol) ? { logIn: logInOf(properties) } : {}),
+    ...(usesSasl(protocol) ? { authenticate: loginOf(properties) } : {}),
   };
 }
 
@@ -70,7 +70,7 @@ function isProtocol(text: string): text is SecurityProtocol {
 }
 
 /** Reads from the `sasl.` keys how this client logs in. Throws SettingsError. */
-function logInOf(properties: ReadonlyMap<string, string>): SaslClients {
+function loginOf(properties: ReadonlyMap<string, string>): SaslClients {
   const values = {
     textOrNull: (key: string) => properties.get(key) ?? null,
     list: (key: string) => (properties.get(key) ?? '').split(',').map((each) => each.trim()),
@@ -115,7 +115,7 @@ export async function connectTo(
       return await connect(settings);
     } catch (error) {
       if (error instanceof RangeError || error instanceof KeyStoreError) throw new SettingsError(error.message);
-      if (!(error instanceof NoAnswer)) throw error;
+      if (!(error instanceof NoResponse)) throw error;
       if (!mayListenSoon(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
       if (isFirst) stderr?.write(`${error.message}; waiting for it for ${waitMs / 1000} s\n`);
       await sleep(pauseMs);
@@ -127,7 +127,7 @@ export async function connectTo(
 const pauseMs = 250;
 
 /** A name that is not known will hardly become known, and what is no Kafka broker will hardly become one. */
-function mayListenSoon(error: NoAnswer): boolean {
+function mayListenSoon(error: NoResponse): boolean {
   const cause = error.cause as NodeJS.ErrnoException | undefined;
   return error.reason !== 'malformed' && error.reason !== 'insecure' && cause?.syscall !== 'getaddrinfo';
 }

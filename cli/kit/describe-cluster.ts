@@ -14,7 +14,7 @@ export async function describeCluster(
   includeFencedBrokers = false,
 ): Promise<DescribeClusterResponse> {
   const type = bootstrapControllers === undefined ? endpointType.brokers : endpointType.controllers;
-  const answer = await client.call(apiKey.DescribeCluster, { endpointType: type, includeFencedBrokers });
-  refuseError(answer.errorCode, 'DescribeCluster', answer.errorMessage);
-  return answer;
+  const response = await client.call(apiKey.DescribeCluster, { endpointType: type, includeFencedBrokers });
+  refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
+  return response;
 }

@@ -1,7 +1,7 @@
 /** Errors as Apache Kafka's commands print them: by the name of a Java class, which scripts look for. */
 
 import { errorCode, errorMessage, errorName } from '#engine/protocol/errors.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 
 /** Names that do not follow from the error's own. */
 const irregular: Readonly<Record<number, string>> = {
@@ -49,9 +49,9 @@ export function exceptionText(code: number, text?: string | null): string {
 /** The same for what a call threw. Throws anything that does not come from a broker or from the lack of one. */
 export function thrownText(error: unknown): string {
   if (error instanceof KafkaError) return exceptionText(error.code, error.text);
-  if (error instanceof NoAnswer && error.reason === 'insecure') {
+  if (error instanceof NoResponse && error.reason === 'insecure') {
     return `org.apache.kafka.common.errors.SslAuthenticationException: ${error.message}`;
   }
-  if (error instanceof NoAnswer) return exceptionText(errorCode.REQUEST_TIMED_OUT, error.message);
+  if (error instanceof NoResponse) return exceptionText(errorCode.REQUEST_TIMED_OUT, error.message);
   throw error;
 }

@@ -6,9 +6,9 @@ export class Latencies {
   private counts = new Uint32Array(1024);
 
   add(ms: number): void {
-    const slot = Math.min(Math.max(0, Math.floor(ms)), mostMs);
+    const slot = Math.min(Math.max(0, Math.floor(ms)), maxMs);
     if (slot >= this.counts.length) {
-      const counts = new Uint32Array(Math.min(mostMs + 1, 2 ** Math.ceil(Math.log2(slot + 1))));
+      const counts = new Uint32Array(Math.min(maxMs + 1, 2 ** Math.ceil(Math.log2(slot + 1))));
       counts.set(this.counts);
       this.counts = counts;
     }
@@ -35,4 +35,4 @@ export class Latencies {
 }
 
 /** Longer times count as this one: some 17 minutes. */
-const mostMs = 2 ** 20 - 1;
+const maxMs = 2 ** 20 - 1;

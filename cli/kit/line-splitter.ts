@@ -1,7 +1,7 @@
 import { CommandError } from './command-error.ts';
 
 /** A longer line is refused: no broker takes a record of this size. */
-const mostLineBytes = 256 * 1024 * 1024;
+const maxLineBytes = 256 * 1024 * 1024;
 
 const lineFeed = 10;
 const carriageReturn = 13;
@@ -47,7 +47,7 @@ export class LineSplitter {
     if (end <= start) return;
     this.parts.push(chunk.toString('latin1', start, end));
     this.length += end - start;
-    if (this.length > mostLineBytes) throw new CommandError(`a line has more than ${mostLineBytes} bytes`);
+    if (this.length > maxLineBytes) throw new CommandError(`a line has more than ${maxLineBytes} bytes`);
   }
 
   private take(): string {

@@ -22,8 +22,8 @@ export function namePattern(text: string): NamePattern {
 }
 
 /** @param refusal what users read if the expression is invalid. */
-function wholeNames(expression: string, refusal: (reason: string) => string): NamePattern {
-  const pattern = orRefuse(() => new JavaPattern(expression), refusal);
+function wholeNames(expression: string, errorOf: (reason: string) => string): NamePattern {
+  const pattern = orRefuse(() => new JavaPattern(expression), errorOf);
   return {
     test: (name) =>
       orRefuse(
@@ -33,11 +33,11 @@ function wholeNames(expression: string, refusal: (reason: string) => string): Na
   };
 }
 
-function orRefuse<T>(compute: () => T, refusal: (reason: string) => string): T {
+function orRefuse<T>(compute: () => T, errorOf: (reason: string) => string): T {
   try {
     return compute();
   } catch (error) {
     if (!(error instanceof PatternError || error instanceof PatternEffortError)) throw error;
-    throw new CommandError(refusal(error.message));
+    throw new CommandError(errorOf(error.message));
   }
 }

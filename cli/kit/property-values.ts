@@ -4,7 +4,7 @@ import { readPropertiesFile } from './properties-file.ts';
 
 export type PropertyValues = ReadonlyMap<string, string>;
 
-const mostOf = { INT: 2 ** 31 - 1, LONG: Number.MAX_SAFE_INTEGER } as const;
+const maxOf = { INT: 2 ** 31 - 1, LONG: Number.MAX_SAFE_INTEGER } as const;
 
 function refuse(key: string, text: string, why: string): CommandError {
   return new CommandError(`Invalid value ${text} for configuration ${key}: ${why}`);
@@ -14,16 +14,16 @@ function refuse(key: string, text: string, why: string): CommandError {
 export function integerProperty(
   properties: PropertyValues,
   key: string,
-  type: keyof typeof mostOf,
-  least = 0,
+  type: keyof typeof maxOf,
+  min = 0,
 ): number | undefined {
   const text = properties.get(key);
   if (text === undefined) return undefined;
   const value = Number(text);
-  if (!/^\s*[+-]?\d+\s*$/.test(text) || Math.abs(value) > mostOf[type]) {
+  if (!/^\s*[+-]?\d+\s*$/.test(text) || Math.abs(value) > maxOf[type]) {
     throw refuse(key, text, `Not a number of type ${type}`);
   }
-  if (value < least) throw refuse(key, text.trim(), `Value must be at least ${least}`);
+  if (value < min) throw refuse(key, text.trim(), `Value must be at least ${min}`);
   return value;
 }
 

@@ -8,7 +8,7 @@ import type { FileWindow } from './file-window.ts';
 /** The larger ones are only looked at: Kafka's own limit is a megabyte unless somebody raises it. */
 const largestLoadedBytes = 268_435_456;
 /** Without key and value, a record of magic 0 has so many bytes behind its offset and size. */
-const leastOldBytes = 14;
+const minOldBytes = 14;
 
 /** A batch of a log file, of any magic. */
 export interface StoredBatch {
@@ -29,9 +29,9 @@ export function* storedBatches(file: FileWindow, position = 0, end = file.sizeBy
   while (at < end - batchLayout.magic - 1) {
     const header = file.view(at, batchHeaderBytes);
     const sizeBytes = batchSizeBytes(header, 0);
-    if (sizeBytes - logOverheadBytes < leastOldBytes) {
+    if (sizeBytes - logOverheadBytes < minOldBytes) {
       throw new CommandError(
-        `${file.path}: a record size of ${sizeBytes - logOverheadBytes} at position ${at} is smaller than any record (${leastOldBytes})`,
+        `${file.path}: a record size of ${sizeBytes - logOverheadBytes} at position ${at} is smaller than any record (${minOldBytes})`,
       );
     }
     if (at > end - sizeBytes) return;
@@ -48,7 +48,7 @@ export function* storedBatches(file: FileWindow, position = 0, end = file.sizeBy
 /** Whether the batch is what its checksum says. */
 export function isIntact(file: FileWindow, { position, sizeBytes, magic, header }: StoredBatch): boolean {
   const isOld = magic < magicV2;
-  if (sizeBytes < (isOld ? logOverheadBytes + leastOldBytes : batchHeaderBytes)) return false;
+  if (sizeBytes < (isOld ? logOverheadBytes + minOldBytes : batchHeaderBytes)) return false;
   const claimed = storedCrc(header, 0);
   const end = position + sizeBytes;
   let sum = 0;

@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from './command-error.ts';
 import { type ConnectOptions, connectTo, type Servers } from './connect.ts';
 import { thrownText } from './exception-text.ts';
@@ -18,7 +18,7 @@ export async function withClient<T>(
     await using client = await connectTo(servers, configFile, options);
     return await use(client);
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     throw new CommandError(thrownText(error));
   }
 }

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Streams } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -68,7 +68,7 @@ export class Context {
     try {
       return await work(client, options);
     } catch (error) {
-      if (error instanceof KafkaError || error instanceof NoAnswer || error instanceof RangeError) {
+      if (error instanceof KafkaError || error instanceof NoResponse || error instanceof RangeError) {
         throw new CommandError(error.message);
       }
       throw error;
@@ -92,7 +92,7 @@ function adviceFor(server: string): string {
 const headersByKey: Readonly<Record<string, string>> = {
   firstOffset: 'START OFFSET',
   inSync: 'ISR',
-  mostDeliveries: 'MAX DELIVERIES',
+  maxDeliveries: 'MAX DELIVERIES',
   reader: 'CONSUMER',
   reads: 'ASSIGNMENT',
   toCopy: 'TO UPLOAD',
@@ -144,10 +144,10 @@ export function collect(value: string, values: readonly string[] = []): string[]
 }
 
 /** A parser for options that take a whole number. */
-export function wholeNumber(least: number, most = 0x7fff_ffff): (text: string) => number {
+export function wholeNumber(min: number, max = 0x7fff_ffff): (text: string) => number {
   return (text) => {
     const value = Number(text);
-    if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-    throw new InvalidArgumentError(`"${text}" is not a whole number from ${least} to ${most}.`);
+    if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+    throw new InvalidArgumentError(`"${text}" is not a whole number from ${min} to ${max}.`);
   };
 }

@@ -3,7 +3,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { Attempts } from '../attempts.ts';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';
-import { NoAnswer } from '../errors.ts';
+import { NoResponse } from '../errors.ts';
 import type { PollOptions } from '../reader.ts';
 import { isRetriable } from '../with-retries.ts';
 import type { LockedRecord, RecordLock } from './locked-records.ts';
@@ -42,7 +42,7 @@ const defaultShareFetch: ShareFetchSettings = {
 };
 const defaultReadWaitMs = 1000;
 /** Of timers, and of numbers in a request. */
-const mostInt32 = 2 ** 31 - 1;
+const maxInt32 = 2 ** 31 - 1;
 
 /**
  * Reads topics as a queue, as one member of a share group (KIP-932).
@@ -75,7 +75,7 @@ export class ShareConsumer implements AsyncDisposable {
   constructor(cluster: KnownCluster, { group, topics, onLost, ...given }: ShareConsumerSettings) {
     const settings = { ...defaultShareFetch, ...given };
     if (group.trim() === '' || topics.length === 0) throw new RangeError('a share consumer needs a group and topics');
-    if (!Number.isInteger(settings.maxRecords) || settings.maxRecords < 1 || settings.maxRecords > mostInt32) {
+    if (!Number.isInteger(settings.maxRecords) || settings.maxRecords < 1 || settings.maxRecords > maxInt32) {
       throw new RangeError(`maxRecords must be a whole number from 1 on, not ${settings.maxRecords}`);
     }
     this.cluster = cluster;
@@ -107,9 +107,9 @@ export class ShareConsumer implements AsyncDisposable {
     return Array.from(this.partitions.values(), ({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** Records that are locked for this member; none when none came in time. Throws KafkaError, NoAnswer. */
+  /** Records that are locked for this member; none when none came in time. Throws KafkaError, NoResponse. */
   async read({ maxWaitMs = defaultReadWaitMs, maxRecords = Infinity }: PollOptions = {}): Promise<LockedRecord[]> {
-    if (this.closing !== null) throw new NoAnswer('closed', 'the share consumer was closed');
+    if (this.closing !== null) throw new NoResponse('closed', 'the share consumer was closed');
     const endMs = performance.now() + maxWaitMs;
     this.readCount++;
     try {
@@ -187,12 +187,12 @@ export class ShareConsumer implements AsyncDisposable {
     if (loss !== null) throw loss;
   }
 
-  private take(most: number): LockedRecord[] {
+  private take(max: number): LockedRecord[] {
     const taken: LockedRecord[] = [];
-    for (let next = this.arrived.first; next !== undefined && taken.length < most; next = this.arrived.first) {
+    for (let next = this.arrived.first; next !== undefined && taken.length < max; next = this.arrived.first) {
       const { records, lock } = next;
       if (!lock.isHeld()) next.taken = records.length;
-      while (next.taken < records.length && taken.length < most) taken.push(records[next.taken++]!);
+      while (next.taken < records.length && taken.length < max) taken.push(records[next.taken++]!);
       if (next.taken === records.length) this.arrived.shift();
     }
     return taken;
@@ -205,7 +205,7 @@ export class ShareConsumer implements AsyncDisposable {
         this.waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, Math.max(0, Math.min(waitMs, mostInt32)));
+      const timer = setTimeout(wake, Math.max(0, Math.min(waitMs, maxInt32)));
       this.waiting.add(wake);
     });
   }

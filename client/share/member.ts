@@ -4,7 +4,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ShareGroupHeartbeatResponse } from '../../engine/protocol/generated/share-group-heartbeat-response.js';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
-import { KafkaError, NoAnswer, refuseError } from '../errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../errors.ts';
 
 export interface SharedPartition extends TopicPartition {
   readonly topicId: string;
@@ -61,7 +61,7 @@ export class ShareMember {
     try {
       await this.heartbeat(leaveEpoch, null);
     } catch (error) {
-      if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+      if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     }
   }
 
@@ -87,25 +87,25 @@ export class ShareMember {
 
   /** Answers how long the coordinator wants to wait for the next one. */
   private async beat(): Promise<number> {
-    const answer = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
-    if (placeIsLost.has(answer.errorCode) && this.epoch !== joinEpoch) {
+    const response = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
+    if (placeIsLost.has(response.errorCode) && this.epoch !== joinEpoch) {
       this.epoch = joinEpoch;
       this.isInStep = false;
       this.assign([]);
       return 0;
     }
-    refuseError(answer.errorCode, `share group ${this.group}`, answer.errorMessage);
-    this.epoch = answer.memberEpoch;
+    refuseError(response.errorCode, `share group ${this.group}`, response.errorMessage);
+    this.epoch = response.memberEpoch;
     this.mayBeMember = true;
-    if (answer.assignment !== null) {
-      const named = answer.assignment.topicPartitions.map(async ({ topicId, partitions }) => {
+    if (response.assignment !== null) {
+      const named = response.assignment.topicPartitions.map(async ({ topicId, partitions }) => {
         const topic = await this.nameOf(topicId);
         return partitions.map((partition) => ({ topic, topicId, partition }));
       });
       this.assign((await Promise.all(named)).flat());
     }
     this.isInStep = true;
-    return answer.heartbeatIntervalMs;
+    return response.heartbeatIntervalMs;
   }
 
   private assign(partitions: readonly SharedPartition[]): void {

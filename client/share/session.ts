@@ -166,16 +166,16 @@ export class ShareSession {
       topics: topicsOf(named, sent),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
     };
-    const answer = await broker.call(apiKey.ShareFetch, request, { timeoutMs: maxWaitMs + requestTimeoutMs });
-    refuseError(answer.errorCode, `ShareFetch from node ${this.node}`, answer.errorMessage);
+    const response = await broker.call(apiKey.ShareFetch, request, { timeoutMs: maxWaitMs + requestTimeoutMs });
+    refuseError(response.errorCode, `ShareFetch from node ${this.node}`, response.errorMessage);
     this.nextEpoch();
     this.partitions = wanted;
-    for (const { topicId, partitions: answers } of answer.responses) {
-      for (const data of answers) {
+    for (const { topicId, partitions: responses } of response.responses) {
+      for (const data of responses) {
         const partition = wanted.get(sharedPartitionKey({ topicId, partition: data.partitionIndex }));
         if (partition === undefined) continue;
         this.noteOutcome(partition, data.acknowledgeErrorCode, data.acknowledgeErrorMessage);
-        this.take(partition, data, answer.acquisitionLockTimeoutMs);
+        this.take(partition, data, response.acquisitionLockTimeoutMs);
       }
     }
   }
@@ -202,10 +202,10 @@ export class ShareSession {
       sent,
     );
     const request = { groupId, memberId, shareSessionEpoch: epoch, isRenewAck, topics };
-    const answer = await broker.call(apiKey.ShareAcknowledge, request);
-    refuseError(answer.errorCode, `ShareAcknowledge to node ${this.node}`, answer.errorMessage);
+    const response = await broker.call(apiKey.ShareAcknowledge, request);
+    refuseError(response.errorCode, `ShareAcknowledge to node ${this.node}`, response.errorMessage);
     this.nextEpoch();
-    for (const { topicId, partitions } of answer.responses) {
+    for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex: partition, errorCode: code, errorMessage } of partitions) {
         const asked = sent.get(sharedPartitionKey({ topicId, partition }));
         if (asked !== undefined) this.noteOutcome(asked.partition, code, errorMessage);

@@ -36,22 +36,22 @@ export function FollowPage({ text }: { readonly text: string }) {
       const topics = fieldOf(form.current!, 'topics')
         .split(/[\s,]+/)
         .filter(Boolean);
-      const answer = await ask<Found>('/console/api/follow', 'POST', {
+      const response = await ask<Found>('/console/api/follow', 'POST', {
         text: fieldOf(form.current!, 'text'),
         ...(topics.length > 0 && { topics }),
         ...(hours > 0 && { from: new Date(Date.now() - hours * hourMs).toISOString() }),
         ...(next !== undefined && { next }),
       });
       const before = next === undefined ? undefined : found;
-      const records = [...(before?.records ?? []), ...answer.records].toSorted((a, b) => a.timestamp - b.timestamp);
+      const records = [...(before?.records ?? []), ...response.records].toSorted((a, b) => a.timestamp - b.timestamp);
       const leftOut = (field: 'deniedTopics' | 'unavailablePartitions') => [
         ...(before?.[field] ?? []),
-        ...answer[field],
+        ...response[field],
       ];
       setFound({
-        ...answer,
+        ...response,
         records,
-        scanned: answer.scanned + (before?.scanned ?? 0),
+        scanned: response.scanned + (before?.scanned ?? 0),
         deniedTopics: leftOut('deniedTopics'),
         unavailablePartitions: leftOut('unavailablePartitions'),
       });
@@ -106,7 +106,7 @@ export function FollowPage({ text }: { readonly text: string }) {
   );
 }
 
-const mostShown = 300;
+const maxShown = 300;
 
 function emptyText({ isWhole, deniedTopics, unavailablePartitions }: Found): string {
   if (!isWhole) return 'Nothing found so far. The search is not finished.';
@@ -127,7 +127,7 @@ function Way({ records, empty }: { readonly records: readonly Followed[]; readon
           </div>
         </>,
         <code class="name">{place}</code>,
-        <code class="name">{textOf(value, valueType).slice(0, mostShown)}</code>,
+        <code class="name">{textOf(value, valueType).slice(0, maxShown)}</code>,
         readers.length === 0 ? (
           <span class="soft">no group</span>
         ) : (

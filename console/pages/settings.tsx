@@ -33,7 +33,7 @@ interface SettingsProps {
 /** Settings of a topic or of brokers, and where their values come from. */
 export function Settings({ route, own }: SettingsProps) {
   const { value, problem, reload } = useData(async () => (await ask<{ data: Config[] }>(await route())).data, []);
-  const [refusal, run, isBusy] = useAction();
+  const [error, run, isBusy] = useAction();
   const [chosen, choose] = useState('');
   const [wanted, setWanted] = useState('');
   const send = (name: string, method: string, body?: object) =>
@@ -74,7 +74,7 @@ export function Settings({ route, own }: SettingsProps) {
     .toSorted((a, b) => Number(b.source === own) - Number(a.source === own));
   return (
     <Card title="Settings">
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       <div class="row">
         <label class="wide">
           Search

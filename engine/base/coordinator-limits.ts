@@ -8,7 +8,7 @@ export const groupLimits = {
   /** How long the first generation of a group waits for members that were given an id and have not joined with it. */
   awaitPendingMs: 100,
   /** The shortest wait before a rebalance that no member joined is checked again, whatever its members' time-outs. */
-  leastRebalanceMs: 1000,
+  minRebalanceMs: 1000,
   /**
    * A member that waits for its first generation cannot send heartbeats. After this time it is told to join again, so
    * that the group does not wait for ever for members that went away meanwhile.
@@ -41,7 +41,7 @@ export const groupLimits = {
   offsetsPerExpiry: 10_000,
   expiryPauseMs: 5,
   /** The shortest time between two evaluations of a group's regular expressions, as in Apache Kafka. */
-  leastPatternRefreshMs: 10_000,
+  minPatternRefreshMs: 10_000,
   /**
    * Remembered rebalances (engine/groups/rebalances.ts): their number for a group, and their memory for a partition.
    */

@@ -34,10 +34,10 @@ export class Fifo<T> {
     this.#items[this.#head++] = undefined;
     if (this.#head === this.#end) {
       // Small arrays are reused: a new one each time would cost much, because everything passes through here.
-      if (this.#end > mostKept) this.#items = [];
+      if (this.#end > maxKept) this.#items = [];
       this.#head = 0;
       this.#end = 0;
-    } else if (this.#head >= mostKept && this.#head * 2 >= this.#end) {
+    } else if (this.#head >= maxKept && this.#head * 2 >= this.#end) {
       this.#items = this.#items.slice(this.#head, this.#end);
       this.#end -= this.#head;
       this.#head = 0;
@@ -46,4 +46,4 @@ export class Fifo<T> {
   }
 }
 
-const mostKept = 1024;
+const maxKept = 1024;

@@ -1,5 +1,5 @@
 /** The map is not rebuilt before this many entries were deleted. */
-const leastGone = 64;
+const minGone = 64;
 
 /**
  * A map for entries that come and go with requests. A Map keeps memory of deleted entries alive, as `Roster` explains,
@@ -23,7 +23,7 @@ export class FreshMap<K, V> {
 
   delete(key: K): boolean {
     if (!this.#map.delete(key)) return false;
-    if (++this.#gone >= Math.max(leastGone, this.#map.size)) {
+    if (++this.#gone >= Math.max(minGone, this.#map.size)) {
       this.#map = new Map(this.#map);
       this.#gone = 0;
     }

@@ -44,7 +44,7 @@ export const diskLimits = {
     /** How far beyond its end a file has pages. */
     aheadBytes: 4 * mib,
     /** Smaller appends are not counted, because their cost is not that of allocating pages. */
-    leastAppendBytes: 32 * 1024,
+    minAppendBytes: 32 * 1024,
   },
   /** When a directory is used synchronously: see SpeedPolicy. */
   speed: {

@@ -20,9 +20,9 @@ export const text = where<string>('text', (value) => typeof value === 'string');
 export const flag = where<boolean>('true or false', (value) => typeof value === 'boolean');
 export const number = where<number>('a number', Number.isFinite);
 
-export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape<number> {
-  const holds = (value: number): boolean => Number.isInteger(value) && value >= least && value <= most;
-  return where(`a whole number from ${least} to ${most}`, (value) => holds(value as number));
+export function whole(min: number, max = Number.MAX_SAFE_INTEGER): Shape<number> {
+  const holds = (value: number): boolean => Number.isInteger(value) && value >= min && value <= max;
+  return where(`a whole number from ${min} to ${max}`, (value) => holds(value as number));
 }
 
 export function matching(expected: string, pattern: RegExp): Shape<string> {

@@ -55,13 +55,13 @@ const arenaSizes = {
   smallestBytes: kib,
   largestBytes: 4 * mib,
   /** For a shard, if there is enough memory. */
-  mostBytes: 256 * mib,
+  maxBytes: 256 * mib,
   /** The part of the machine's memory that all shards' arenas take together. */
   memoryFraction: 1 / 8,
   /** A shard's arena is never smaller: with fewer slabs the reserves would leave nothing to share. */
   fewestSlabs: 8,
   /** A chunk ref has 20 bits for its index. */
-  mostSmallestChunks: 1 << 20,
+  maxSmallestChunks: 1 << 20,
 } as const;
 
 /** Ingress and fetch can each continue with one slab if the other has taken the rest; no later class waits for them. */
@@ -69,7 +69,7 @@ const reservedSlabs: readonly number[] = [1, 1, 1, 2, 1];
 
 /** A shard's arena: in total min(256 MB × shards, an eighth of memory), divided evenly. */
 export function arenaLimitsFor(shards: number, memoryBytes: number): ArenaLimits {
-  const totalBytes = Math.min(arenaSizes.mostBytes * shards, memoryBytes * arenaSizes.memoryFraction);
+  const totalBytes = Math.min(arenaSizes.maxBytes * shards, memoryBytes * arenaSizes.memoryFraction);
   const slabs = Math.max(arenaSizes.fewestSlabs, Math.floor(totalBytes / shards / arenaSizes.largestBytes));
   return { slabs, smallestBytes: arenaSizes.smallestBytes, largestBytes: arenaSizes.largestBytes, reservedSlabs };
 }
@@ -92,7 +92,7 @@ export function assertArenaLimits(arena: ArenaLimits): void {
   assert(Number.isInteger(steps), 'limits: largest chunk must be the smallest times a power of four');
   const reserved = arena.reservedSlabs.reduce((sum, n) => sum + n, 0);
   assert(reserved < arena.slabs, 'limits: reserved slabs must leave some to share');
-  assert(arena.slabs * ratio <= arenaSizes.mostSmallestChunks, 'limits: arena larger than a chunk ref can name');
+  assert(arena.slabs * ratio <= arenaSizes.maxSmallestChunks, 'limits: arena larger than a chunk ref can name');
 }
 
 /** Decisions of the authorizer that a thread keeps until the access rules change. */
@@ -122,7 +122,7 @@ export const quotaLimits = {
 /** When a client counts as one that cannot reach the address that it is told (engine/broker/lost-clients.ts). */
 export const lostClientLimits = {
   /** So many questions for topics over one connection, within this time. Clients ask about once a second. */
-  questions: 10,
+  requests: 10,
   withinMs: 20_000,
   /** Clients that are told apart. Two that share a place are taken for one. */
   clients: 16_384,
@@ -133,7 +133,7 @@ export const lostClientLimits = {
 /** Limits for one connection, and for the work of one turn. */
 export const limits = {
   /** The time that a client has to read the refusal of its log-in, before its connection is closed. */
-  refusedLogInMs: 1000,
+  failedAuthenticationDelayMs: 1000,
   /** The landing place that a thread's idle connections share; a connection that fills it gets a chunk of its own. */
   sharedLandingBytes: 64 * kib,
   /** The first chunk that a connection reads into, and the largest that it can get later. */
@@ -153,13 +153,13 @@ export const limits = {
   /** Bytes queued for a client that does not read them; beyond this its requests are not started. */
   unsentBytesPerConnection: 16 * mib,
   /** The heap that all unread answers of a thread may take; beyond this most requests wait. */
-  unreadAnswerBytes: 256 * mib,
+  unreadResponseBytes: 256 * mib,
   /** After a connection fetched so many bytes, this part of them from another shard, it moves there for a while. */
   homeAfterBytes: 16 * mib,
   homeShare: 3 / 4,
   homeForMs: 5000,
   /** The part of a shard's free memory for fetches that one answer may take. */
-  answerShareOfMemory: 1 / 8,
+  responseShareOfMemory: 1 / 8,
   /** The wait before a fetch that found no memory at all is tried again. */
   starvedFetchMs: 100,
   /** How long memory counts as short after a request found none. */
@@ -191,11 +191,11 @@ export const limits = {
    * Produces of one peer that may wait for replicas with their credit and their chunks, which may be of the largest
    * size. Further ones are answered before the wait.
    */
-  unansweredWaitsPerPeer: 2,
+  pendingWaitsPerPeer: 2,
   /** Words of small descriptors queued for a peer that does not drain its ring; beyond this it is told less often. */
   untoldWordsPerPeer: 4 * 1024,
   /** Partitions in one question to another shard: each takes some 50 bytes, and a message must fit a chunk. */
-  itemsPerQuestion: 4096,
+  itemsPerRequest: 4096,
   /** Partitions of a Fetch in one list for another shard, 100 bytes each: a list must fit a chunk. */
   partitionsPerFetchList: 8 * kib,
   /** Most first batches are smaller: a fetch whose limits leave less room looks up their sizes before it reads. */
@@ -203,7 +203,7 @@ export const limits = {
   /** Memory for partitions in a shard's fetch sessions, half a kilobyte each; beyond it fetches have no session. */
   fetchSessionBytes: 256 * mib,
   /** Producers of a partition in one answer; the client's request asks again for the others. */
-  producersPerAnswer: 8192,
+  producersPerResponse: 8192,
   /** Producers that one DescribeProducers gets a second time, because it names partitions again. */
   producersRepeated: 64 * 1024,
   /** A control message between threads, and the pieces in which it is sent: a few control chunks are always free. */
@@ -221,7 +221,7 @@ export const limits = {
 export const tableLimits = {
   rowsPerSegment: 65_536,
   /** 8,192 segments of rows: half a billion rows. */
-  mostSegments: 8192,
+  maxSegments: 8192,
   /** A string in shared bytes takes at most a segment, less its header. */
   bytesSegmentBytes: 4 * mib,
   /** Heads of the chains by topic name and by topic id; a power of two. Longer chains only cost cache misses. */
@@ -379,7 +379,7 @@ export const rpcLimits = {
   /** The memory for incoming bytes, for each connection. */
   landingBytes: 64 * kib,
   /** Answers up to this size may share one buffer for each connection, one after the other. */
-  keptAnswerBytes: 4 * 1024 * kib,
+  keptResponseBytes: 4 * 1024 * kib,
   /** The wait after a failure, doubled with each further one without an answer in between. Kafka's own defaults. */
   reconnectBackoffMs: 50,
   reconnectBackoffMaxMs: 1000,

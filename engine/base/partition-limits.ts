@@ -11,7 +11,7 @@ export const cleanerLimits = {
   /** Bytes are collected up to this size before they are written. */
   writeBytes: mib,
   /** Cleanings on the node at a time, whatever `log.cleaner.threads` says. */
-  mostThreads: 32,
+  maxThreads: 32,
   /** Logs of one directory that are opened at a time to find how dirty they are. */
   looksAtOnce: 2,
   /** Descriptors of one cleaning: the segment that is read, and the new one with its indexes. */
@@ -48,7 +48,7 @@ export const deletionLimits = {
 } as const;
 
 /** Partitions without traffic (engine/shard/partitions). */
-export const upkeepLimits = {
+export const maintenanceLimits = {
   /** If a shard has more objects than this, a partition is idle after `crowdedIdleMs` at the latest. */
   livePartitions: 4096,
   /** Longer than producers' delivery.timeout.ms, so that a batch that is sent again finds its first copy. */
@@ -85,8 +85,8 @@ export const sleepLimits = {
   /** A shard's list of calls is written anew when it is this much longer than twice the calls that hold. */
   outdatedCalls: 4096,
   /** How long a request waits for calls, whatever `replica.fetch.wait.max.ms` says. */
-  leastListenMs: 100,
-  mostListenMs: 30_000,
+  minListenMs: 100,
+  maxListenMs: 30_000,
   /** The wait while the leader calls no partition, unless a third of `replica.lag.time.max.ms` is less. */
   idleListenMs: 10_000,
   /** The largest value of `millrace.shards.max`. */

@@ -2,7 +2,7 @@ import type { Clock } from './clock.ts';
 import type { Logger } from './logger.ts';
 
 /** How many partitions a line names. */
-const mostNamed = 5;
+const maxNamed = 5;
 
 interface Line {
   readonly fields: object;
@@ -30,7 +30,7 @@ export class PartitionLines {
     const known = this.#lines.get(key);
     if (known !== undefined) {
       known.count += 1;
-      if (known.partitions.length < mostNamed) known.partitions.push(partition);
+      if (known.partitions.length < maxNamed) known.partitions.push(partition);
       return;
     }
     if (this.#lines.size === 0) this.#clock.schedule(0, () => this.#write());

@@ -6,7 +6,7 @@ export const payloadLimits = {
   compileMs: 5000,
   batchMs: 5000,
   /** How long the thread that knows the schemas may take to answer. Then producers try again. */
-  answerMs: 5000,
+  responseMs: 5000,
   /** Compiled schemas that a thread keeps, and the size of their texts. They may take 80 times as much memory. */
   keptSchemas: 1000,
   keptTextBytes: 4 * mib,

@@ -4,7 +4,7 @@ export interface ProcessFacts {
   readonly residentBytes: number;
   /** Undefined if the system does not tell. */
   readonly openFiles: number | undefined;
-  readonly mostOpenFiles: number;
+  readonly maxOpenFiles: number;
   readonly startedAtSeconds: number;
   /** The counters in /proc/self/io; empty if the system has none. */
   readonly io: ReadonlyMap<string, number>;

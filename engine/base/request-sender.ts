@@ -9,6 +9,6 @@ export interface RequestSender {
     version: number,
     body: Uint8Array,
     timeoutMs: number,
-    answered: (answer: Uint8Array | null) => void,
+    onResponse: (response: Uint8Array | null) => void,
   ): void;
 }

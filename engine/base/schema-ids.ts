@@ -3,7 +3,7 @@ export type SchemaName = number | Uint8Array;
 
 /** Places in the table, a power of two. Pages of it that are never written take no memory. */
 const slotCount = 1 << 19;
-const mostPairs = slotCount * 0.75;
+const maxPairs = slotCount * 0.75;
 /**
  * Two words for the hash of a pair, and 1 + the number of versions that make the pair valid; 0: the slot was never
  * used.
@@ -94,7 +94,7 @@ export class SchemaIds {
   add(subject: string, schema: SchemaName): boolean {
     let at = this.find(subject, schema);
     if (at < 0) {
-      if (this.pairs === mostPairs) return false;
+      if (this.pairs === maxPairs) return false;
       this.pairs++;
       at = ~at;
       Atomics.store(this.words, at, this.low);

@@ -3,14 +3,14 @@ import type { Clock } from './clock.ts';
 /** How long one slice may hold its thread. */
 const sliceMs = 2;
 /** How many steps are made between two looks at the clock, if they are short. */
-const mostPerLook = 16;
+const maxPerLook = 16;
 
 export interface SlicesOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Runs an action after the events that are waiting now. */
   readonly defer: (run: () => void) => void;
   /** The most steps of the next slice. For tests, in which time stands still during an event. */
-  readonly mostSteps?: (() => number) | undefined;
+  readonly maxSteps?: (() => number) | undefined;
 }
 
 /**
@@ -64,8 +64,8 @@ export class Slices {
 
   /** Begins a slice. The result is called after each step and tells whether there is time for another. */
   private begin(): () => boolean {
-    const { clock, mostSteps } = this.options;
-    let stepsLeft = mostSteps?.() ?? Number.POSITIVE_INFINITY;
+    const { clock, maxSteps } = this.options;
+    let stepsLeft = maxSteps?.() ?? Number.POSITIVE_INFINITY;
     let lookedAtMs = clock.monotonicMs();
     const endMs = lookedAtMs + sliceMs;
     let [untilLook, perLook] = [1, 1];
@@ -74,7 +74,7 @@ export class Slices {
       if (--untilLook > 0) return true;
       const nowMs = clock.monotonicMs();
       // Long steps are looked at one by one.
-      perLook = nowMs - lookedAtMs < sliceMs / 8 ? Math.min(perLook * 2, mostPerLook) : 1;
+      perLook = nowMs - lookedAtMs < sliceMs / 8 ? Math.min(perLook * 2, maxPerLook) : 1;
       untilLook = perLook;
       lookedAtMs = nowMs;
       return nowMs < endMs;

@@ -42,7 +42,7 @@ export class Admissions {
   }
 
   /** The coordinator has answered with a code for each partition. */
-  answered(
+  onResponse(
     participant: Participant,
     partitions: readonly AdmittedPartition[],
     codes: readonly number[],

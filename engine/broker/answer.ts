@@ -1,12 +1,12 @@
-import { encodeAnswer, isTooLong } from '../protocol/encode-answer.ts';
+import { encodeResponse, isTooLong } from '../protocol/encode-answer.ts';
 import { ListsInParts, MessageInParts } from '../protocol/message-in-parts.ts';
 import type { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
-import type { LongAnswers } from './long-answers.ts';
+import type { LongResponses } from './long-answers.ts';
 import type { Request } from './request.ts';
 
-export interface AnswerCodec<T> {
+export interface ResponseCodec<T> {
   decode(reader: Reader, version: number): T;
   encode(writer: Writer, message: Init<T>, version: number): void;
 }
@@ -20,25 +20,25 @@ export type MakeResponse<Res> = (lists: ListsInParts) => Init<Res>;
 export type Respond<Res> = (response: Init<Res> | MakeResponse<Res>) => void;
 
 /** What the answers of a thread share. */
-export interface AnswerServices {
+export interface ResponseServices {
   fail(context: Request, error: unknown): void;
   /** Gets each response; a long one in parts. */
   responds(context: Request, part: object): void;
-  readonly longAnswers: LongAnswers;
+  readonly longResponses: LongResponses;
   /** How long the client is held back after this answer, in milliseconds; absent if it is not. */
   throttle?(context: Request): number;
 }
 
 /** The answer to one request, beginning with the response as an object. */
-export class ApiAnswer<Res> {
+export class ApiResponse<Res> {
   private readonly context: Request;
-  private readonly codec: AnswerCodec<Res>;
-  private readonly services: AnswerServices;
+  private readonly codec: ResponseCodec<Res>;
+  private readonly services: ResponseServices;
   private readonly resume: () => void;
   private isStarted = false;
   private isPutOff = false;
 
-  constructor(context: Request, codec: AnswerCodec<Res>, services: AnswerServices, resume: () => void) {
+  constructor(context: Request, codec: ResponseCodec<Res>, services: ResponseServices, resume: () => void) {
     this.context = context;
     this.codec = codec;
     this.services = services;
@@ -71,12 +71,12 @@ export class ApiAnswer<Res> {
   private respondWhole(response: Init<Res>): void {
     const { context, codec, services } = this;
     services.responds(context, response as object);
-    context.answerEncoded((writer) => encodeAnswer(codec, writer, response, context.version));
+    context.respondEncoded((writer) => encodeResponse(codec, writer, response, context.version));
   }
 
   private respondInParts(make: MakeResponse<Res>): void {
     const { context, codec, services } = this;
-    const { longAnswers } = services;
+    const { longResponses } = services;
     const lists = new ListsInParts();
     const response = this.throttled(make(lists));
     if (lists.areWhole) {
@@ -84,16 +84,16 @@ export class ApiAnswer<Res> {
       return;
     }
     // A request that has not started yet waits as the bytes that came, and is handled again from the beginning.
-    if (!longAnswers.mayBegin(context.peer, this.isStarted ? () => this.respond(make) : this.resume)) {
+    if (!longResponses.mayBegin(context.peer, this.isStarted ? () => this.respond(make) : this.resume)) {
       this.isPutOff = !this.isStarted;
       return;
     }
     const message = new MessageInParts(lists, (part) => services.responds(context, part));
     const parts = message.encode(codec, response, context.version, context.replyHeaderBytes);
-    longAnswers.make(
+    longResponses.make(
       context,
       parts,
-      (segments) => context.answerSegments(segments),
+      (segments) => context.respondToSegments(segments),
       (error) => this.failed(error),
     );
   }

@@ -2,8 +2,8 @@ import { assert } from '../base/assert.ts';
 import type { ApiRow } from '../protocol/api-table.ts';
 import { privateApiKey } from '../protocol/private-api-keys.ts';
 import { Reader } from '../protocol/reader.ts';
-import { type Authorisation, unchecked } from '../security/checks/authorisation.ts';
-import { type AnswerCodec, type AnswerServices, ApiAnswer, type Respond } from './answer.ts';
+import { type Authorization, unchecked } from '../security/checks/authorisation.ts';
+import { ApiResponse, type Respond, type ResponseCodec, type ResponseServices } from './answer.ts';
 import { Guard, type GuardServices } from './guard.ts';
 import type { Request } from './request.ts';
 
@@ -14,7 +14,7 @@ import type { Request } from './request.ts';
 export interface Api<Services> {
   readonly key: number;
   /** `atController`: the broker forwards the request, and the controller checks it. */
-  readonly authorise: Authorisation | 'atController';
+  readonly authorize: Authorization | 'atController';
   /** Called once for each listener thread. */
   readonly handler: HandlerFactory<Services>;
 }
@@ -28,7 +28,7 @@ export interface PrivateApi<Services, Req = never, Res = never> {
   readonly carrierKey: number;
   matches(request: Req, version: number): boolean;
   /** It replaces that of the carrier. */
-  readonly authorise: Authorisation;
+  readonly authorize: Authorization;
   readonly handle: Handle<Req, Res, Services>;
 }
 
@@ -48,16 +48,16 @@ export interface HandlerFactory<Services> {
 
 /** Says what is missing if requests of an API would be handled without the check in its row; otherwise null. */
 export function lackOfCheck({
-  authorise,
+  authorize,
   handler,
-}: Partial<Pick<Api<never>, 'authorise'>> & Pick<Api<never>, 'handler'>): string | null {
-  if (authorise === undefined) return "has no check of its permission: write one as `authorise` in the API's row";
-  const hasCheck = authorise !== 'atController' && authorise.check !== unchecked;
+}: Partial<Pick<Api<never>, 'authorize'>> & Pick<Api<never>, 'handler'>): string | null {
+  if (authorize === undefined) return "has no check of its permission: write one as `authorise` in the API's row";
+  const hasCheck = authorize !== 'atController' && authorize.check !== unchecked;
   const isGuarded = handler.isGuarded === true;
   if (hasCheck && !isGuarded) {
     return 'has a check that its handler does not run: use `decoded(…)`, or check in the handler and write `inHandler(…)`';
   }
-  if (authorise === 'atController' && isGuarded) {
+  if (authorize === 'atController' && isGuarded) {
     return 'is not forwarded, so the controller does not check it: write the check as `authorise`';
   }
   return null;
@@ -74,13 +74,13 @@ export interface ApiHandler {
   /** Starts a request. False: it cannot start now; `resume` will be called when that may have changed. */
   start(request: Request, resume: () => void): boolean;
   /** Answers a request whose version is not served. Without this method the connection is closed. */
-  answerUnsupported?(request: Request): void;
+  respondUnsupported?(request: Request): void;
 }
 
 /** What a listener gives the handler of an API. */
 export interface ListenerContext<Services> {
   readonly services: Services;
-  readonly answers: AnswerServices;
+  readonly responses: ResponseServices;
   /** Runs the check in the API's row. */
   readonly guard: Guard;
   /** The private APIs that this API carries. */
@@ -95,7 +95,7 @@ export function handlersOf<Services>(
   table: readonly Api<Services>[],
   rowOf: (key: number) => ApiRow,
   services: Services,
-  answers: AnswerServices,
+  responses: ResponseServices,
   guarded: GuardServices,
   privateApis: readonly PrivateApi<Services>[] = [],
 ): ApiHandler[] {
@@ -105,19 +105,19 @@ export function handlersOf<Services>(
   for (const api of table) {
     const lack = lackOfCheck(api);
     assert(lack === null, `API ${api.key} ${lack}`);
-    const guard = new Guard(api.authorise === 'atController' ? unchecked : api.authorise.check, guarded);
+    const guard = new Guard(api.authorize === 'atController' ? unchecked : api.authorize.check, guarded);
     const carried = privateApis
       .filter(({ carrierKey }) => carrierKey === api.key)
       .map(
-        ({ name, authorise, matches, handle }): CarriedApi => ({
+        ({ name, authorize, matches, handle }): CarriedApi => ({
           key: privateApiKey[name],
-          guard: new Guard(authorise.check, guarded),
+          guard: new Guard(authorize.check, guarded),
           matches,
           handle: (request, context, respond) => handle(request as never, context, services, respond),
         }),
       );
     assert(carried.length === 0 || api.handler.isGuarded === true, `API ${api.key} cannot carry a private API`);
-    handlers.set(api.key, api.handler(rowOf(api.key), { services, answers, guard, carried, apis, handlerOf }));
+    handlers.set(api.key, api.handler(rowOf(api.key), { services, responses, guard, carried, apis, handlerOf }));
   }
   return [...handlers.values()];
 }
@@ -141,14 +141,14 @@ export function decoded<Req, Res, Services>(
   handle: Handle<Req, Res, Services>,
   { overlaps = false } = {},
 ): HandlerFactory<Services> {
-  const make: HandlerFactory<Services> = (api, { services, answers, guard, carried }) => {
-    let codecs: { request: AnswerCodec<Req>; response: AnswerCodec<Res> } | undefined;
+  const make: HandlerFactory<Services> = (api, { services, responses, guard, carried }) => {
+    let codecs: { request: ResponseCodec<Req>; response: ResponseCodec<Res> } | undefined;
     let loading: Promise<void> | undefined;
     const load = async (): Promise<void> => {
       const [request, response] = await Promise.all([api.loadRequest(), api.loadResponse()]);
       codecs = {
-        request: request as unknown as AnswerCodec<Req>,
-        response: response as unknown as AnswerCodec<Res>,
+        request: request as unknown as ResponseCodec<Req>,
+        response: response as unknown as ResponseCodec<Res>,
       };
     };
     return {
@@ -157,15 +157,15 @@ export function decoded<Req, Res, Services>(
       start(context, resume) {
         if (codecs === undefined) {
           loading ??= load();
-          loading.then(resume, (error: unknown) => answers.fail(context, error));
+          loading.then(resume, (error: unknown) => responses.fail(context, error));
           return false;
         }
         const { request, response } = codecs;
         const reader = new Reader(context.exchange.bytes, context.bodyStart, context.exchange.end);
         // Bytes after the body are ignored, as in Apache Kafka.
         const message = request.decode(reader, context.version);
-        const answer = new ApiAnswer(context, response, answers, resume);
-        const respond: Respond<Res> = (made) => answer.respond(made);
+        const result = new ApiResponse(context, response, responses, resume);
+        const respond: Respond<Res> = (made) => result.respond(made);
         const privateApi = carried.find(({ matches }) => matches(message, context.version));
         if (privateApi === undefined) {
           guard.pass(message, context, respond, (allowed, told) => handle(allowed, context, services, told));
@@ -175,7 +175,7 @@ export function decoded<Req, Res, Services>(
             privateApi.handle(allowed, context, told),
           );
         }
-        return answer.start();
+        return result.start();
       },
     };
   };
@@ -191,21 +191,21 @@ export function withServices<Req, Res, Part, Services>(
 }
 
 /** Gets the body of the response in the request's version. Null: there is no answer, and the connection is closed. */
-export type Answered = (body: Uint8Array | null) => void;
+export type ResponseCallback = (body: Uint8Array | null) => void;
 
 /** For an API that is answered elsewhere, from the bytes of the request. */
 export function forwarded<Services>(
-  forward: (request: Request, answered: Answered, listener: ListenerContext<Services>) => void,
+  forward: (request: Request, onResponse: ResponseCallback, listener: ListenerContext<Services>) => void,
 ): HandlerFactory<Services> {
   return (api, listener) => ({
     api,
     overlaps: false,
     start(request) {
-      const answered: Answered = (body) => {
+      const onResponse: ResponseCallback = (body) => {
         if (body === null) request.exchange.abort('malformed request');
-        else request.answerBody([body]);
+        else request.respondToBody([body]);
       };
-      forward(request, answered, listener);
+      forward(request, onResponse, listener);
       return true;
     },
   });

@@ -20,7 +20,7 @@ export function callerOf({ clientId, identity, version }: Request): GroupCaller 
 }
 
 /** With code 0 there is a reply. */
-export type GroupsAnswered<A extends GroupCall['api']> = (errorCode: number, reply: GroupReplies[A] | null) => void;
+export type GroupsCallback<A extends GroupCall['api']> = (errorCode: number, reply: GroupReplies[A] | null) => void;
 
 /** Calls the groups of a partition. If `answered` throws, only this request fails. */
 export function callPartition<C extends GroupCall>(
@@ -28,9 +28,9 @@ export function callPartition<C extends GroupCall>(
   request: Request,
   partition: number,
   call: C,
-  answered: GroupsAnswered<C['api']>,
+  onResponse: GroupsCallback<C['api']>,
 ): { cancel(): void } | undefined {
-  return askMachine(services, request, offsetsTopic, partition, answered, ({ owner, row, topicGeneration }, told) =>
+  return askMachine(services, request, offsetsTopic, partition, onResponse, ({ owner, row, topicGeneration }, told) =>
     services.askGroups(owner, { kind: 'groups', row, topicGeneration, call }, told),
   );
 }
@@ -41,11 +41,11 @@ export function callGroup<C extends GroupCall>(
   request: Request,
   groupId: string,
   call: C,
-  answered: GroupsAnswered<C['api']>,
+  onResponse: GroupsCallback<C['api']>,
 ): { cancel(): void } | undefined {
   const count = groupPartitionCount(services);
   const partition = count === 0 ? -1 : partitionOfGroup(groupId, count);
-  return callPartition(services, request, partition, call, answered);
+  return callPartition(services, request, partition, call, onResponse);
 }
 
 /** The same for calls that may wait long: if the connection closes, the call is cancelled. */
@@ -54,16 +54,16 @@ export function callGroupAndWait<C extends GroupCall>(
   request: Request,
   groupId: string,
   call: C,
-  answered: GroupsAnswered<C['api']>,
+  onResponse: GroupsCallback<C['api']>,
 ): void {
   const { peer } = request;
-  let isAnswered = false;
+  let hasResponse = false;
   const asked = callGroup(services, request, groupId, call, (code, reply) => {
-    isAnswered = true;
+    hasResponse = true;
     peer.onClose = undefined;
-    answered(code, reply);
+    onResponse(code, reply);
   });
-  if (!isAnswered) peer.onClose = () => asked?.cancel();
+  if (!hasResponse) peer.onClose = () => asked?.cancel();
 }
 
 /**
@@ -75,7 +75,7 @@ export function callByPartition<C extends GroupCall>(
   request: Request,
   groupIds: Iterable<string>,
   callOf: (groupIds: readonly string[]) => C,
-  answered: (groupIds: readonly string[], errorCode: number, reply: GroupReplies[C['api']] | null) => void,
+  onResponse: (groupIds: readonly string[], errorCode: number, reply: GroupReplies[C['api']] | null) => void,
   done: () => void,
 ): void {
   const count = groupPartitionCount(services);
@@ -91,7 +91,7 @@ export function callByPartition<C extends GroupCall>(
       const some = ids.slice(from, from + groupLimits.groupsPerCall);
       from += some.length;
       callPartition(services, request, partition, callOf(some), (code, reply) => {
-        answered(some, code, reply);
+        onResponse(some, code, reply);
         again();
       });
     });

@@ -51,16 +51,16 @@ export function whyNotLed(services: BrokerServices, row: PartitionRow, currentLe
 }
 
 /** An item of a question, the shard that it goes to, and a callback for its answer. */
-export interface OwnerItem<Item, Answer> {
+export interface OwnerItem<Item, Response> {
   readonly owner: ThreadIndex;
   readonly item: Item;
   /** Undefined: the shard died before it could answer. */
-  answered(answer: Answer | undefined): void;
+  onResponse(response: Response | undefined): void;
 }
 
-export interface OwnerQuestion<Item, Answer> {
-  readonly items: readonly OwnerItem<Item, Answer>[];
-  ask(items: readonly Item[]): PartitionRequestFor<Answer>;
+export interface OwnerRequest<Item, Response> {
+  readonly items: readonly OwnerItem<Item, Response>[];
+  ask(items: readonly Item[]): PartitionRequestFor<Response>;
   /** Called when all items have their answer. */
   done(): void;
   /** The most items in one message; a longer question takes several messages, one after the other. */
@@ -68,44 +68,44 @@ export interface OwnerQuestion<Item, Answer> {
 }
 
 /** Asks each owner for its items, all owners at once. If `answered` or `done` throws, only `request` fails. */
-export function askOwners<Item, Answer>(
+export function askOwners<Item, Response>(
   services: BrokerServices,
   request: Request,
-  question: OwnerQuestion<Item, Answer>,
+  query: OwnerRequest<Item, Response>,
 ): void {
-  const byOwner = new Map<ThreadIndex, OwnerItem<Item, Answer>[]>();
-  for (const item of question.items) {
+  const byOwner = new Map<ThreadIndex, OwnerItem<Item, Response>[]>();
+  for (const item of query.items) {
     const known = byOwner.get(item.owner);
     if (known === undefined) byOwner.set(item.owner, [item]);
     else known.push(item);
   }
-  const oneDone = countdown(byOwner.size, () => guarded(services, request, () => question.done()));
-  for (const [owner, items] of byOwner) askOwner(services, request, question, owner, items, oneDone);
+  const oneDone = countdown(byOwner.size, () => guarded(services, request, () => query.done()));
+  for (const [owner, items] of byOwner) askOwner(services, request, query, owner, items, oneDone);
 }
 
-function askOwner<Item, Answer>(
+function askOwner<Item, Response>(
   services: BrokerServices,
   request: Request,
-  question: OwnerQuestion<Item, Answer>,
+  query: OwnerRequest<Item, Response>,
   owner: ThreadIndex,
-  items: readonly OwnerItem<Item, Answer>[],
+  items: readonly OwnerItem<Item, Response>[],
   done: () => void,
 ): void {
-  const step = question.itemsPerMessage ?? limits.itemsPerQuestion;
+  const step = query.itemsPerMessage ?? limits.itemsPerRequest;
   const askFrom = (from: number): void => {
     if (from >= items.length) {
       done();
       return;
     }
     const some = items.slice(from, from + step);
-    const message = question.ask(some.map(({ item }) => item));
+    const message = query.ask(some.map(({ item }) => item));
     services.askPartition(owner, message, (given) => {
       // The type of `ask` guarantees that the request has these results.
-      const answers = given as readonly Answer[] | undefined;
+      const responses = given as readonly Response[] | undefined;
       guarded(services, request, () => {
-        assert(answers === undefined || answers.length === some.length, 'a shard answered another number of items');
+        assert(responses === undefined || responses.length === some.length, 'a shard answered another number of items');
         some.forEach((item, index) => {
-          item.answered(answers?.[index]);
+          item.onResponse(responses?.[index]);
         });
       });
       askFrom(from + some.length);
@@ -123,7 +123,7 @@ function guarded(services: BrokerServices, request: Request, run: () => void): v
 }
 
 /** The answer of the shard that has a machine; undefined if the shard died. */
-type MachineTold = (answer: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
+type MachineTold = (response: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
 
 /**
  * Lets `ask` put a question to the machine of a partition of an internal topic, if this node leads it. If `answered`
@@ -134,14 +134,14 @@ export function askMachine<Reply, Asked>(
   request: Request,
   topic: string,
   partition: number,
-  answered: (errorCode: number, reply: Reply | null) => void,
+  onResponse: (errorCode: number, reply: Reply | null) => void,
   ask: (place: PartitionPlace, told: MachineTold) => Asked,
 ): Asked | undefined {
-  const told: MachineTold = (answer) => {
+  const told: MachineTold = (response) => {
     try {
       // It is not known what a dead shard had recorded. The client asks again, and finds the coordinator of that time.
-      if (answer === undefined) answered(errorCode.COORDINATOR_NOT_AVAILABLE, null);
-      else answered(answer.errorCode, answer.reply as Reply | null);
+      if (response === undefined) onResponse(errorCode.COORDINATOR_NOT_AVAILABLE, null);
+      else onResponse(response.errorCode, response.reply as Reply | null);
     } catch (error) {
       services.fail(request, error);
     }

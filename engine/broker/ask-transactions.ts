@@ -7,7 +7,7 @@ import type { BrokerServices } from './services.ts';
 import { transactionTopic } from './transaction-questions.ts';
 
 /** With code 0 there is a reply. */
-export type TransactionAnswered<A extends TransactionCall['api']> = (
+export type TransactionCallback<A extends TransactionCall['api']> = (
   errorCode: number,
   reply: TransactionReplies[A] | null,
 ) => void;
@@ -26,9 +26,9 @@ export function callTransactionPartition<C extends TransactionCall>(
   request: Request,
   partition: number,
   call: C,
-  answered: TransactionAnswered<C['api']>,
+  onResponse: TransactionCallback<C['api']>,
 ): void {
-  askMachine(services, request, transactionTopic, partition, answered, ({ owner, row, topicGeneration }, told) =>
+  askMachine(services, request, transactionTopic, partition, onResponse, ({ owner, row, topicGeneration }, told) =>
     services.askTransactions(owner, { kind: 'transactions', row, topicGeneration, call }, told),
   );
 }
@@ -38,12 +38,12 @@ export function callTransaction<C extends TransactionCall & { readonly transacti
   services: BrokerServices,
   request: Request,
   call: C,
-  answered: TransactionAnswered<C['api']>,
+  onResponse: TransactionCallback<C['api']>,
 ): void {
-  if (call.transactionalId === '') answered(errorCode.INVALID_REQUEST, null);
+  if (call.transactionalId === '') onResponse(errorCode.INVALID_REQUEST, null);
   else {
     const partition = partitionOfTransaction(services, call.transactionalId);
-    callTransactionPartition(services, request, partition, call, answered);
+    callTransactionPartition(services, request, partition, call, onResponse);
   }
 }
 
@@ -54,16 +54,16 @@ export function callWithProducerIds(
   services: BrokerServices,
   request: Request,
   call: WithFreshId,
-  answered: (errorCode: number, reply: ProducerReply | null) => void,
+  onResponse: (errorCode: number, reply: ProducerReply | null) => void,
 ): void {
   callTransaction(services, request, call, (code, reply) => {
     if (reply?.needsProducerId !== true) {
-      answered(code === 0 ? (reply?.errorCode ?? 0) : code, reply);
+      onResponse(code === 0 ? (reply?.errorCode ?? 0) : code, reply);
       return;
     }
     services.producerIds.take((failure, freshProducerId) => {
-      if (failure !== 0) answered(failure, null);
-      else callWithProducerIds(services, request, { ...call, freshProducerId }, answered);
+      if (failure !== 0) onResponse(failure, null);
+      else callWithProducerIds(services, request, { ...call, freshProducerId }, onResponse);
     });
   });
 }

@@ -6,7 +6,7 @@ import { StoredScramUsers } from '../security/sasl/credentials.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { type SaslConfig, SaslListeners } from '../security/sasl/sasl-listeners.ts';
-import type { LogInServices } from './log-in.ts';
+import type { AuthenticationServices } from './log-in.ts';
 
 /** The services for DescribeDelegationToken. */
 export interface TokenServices {
@@ -25,14 +25,17 @@ export interface AuthenticationOptions {
   readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
   /** Returns the same object as long as nothing has changed. */
   readonly config: () => SaslConfig;
-  readonly count: LogInServices['count'];
+  readonly count: AuthenticationServices['count'];
 }
 
 /** What the handlers of one thread need for log-ins and delegation tokens. */
-export function authentication(options: AuthenticationOptions): { logIns: LogInServices; tokens: TokenServices } {
+export function authentication(options: AuthenticationOptions): {
+  logins: AuthenticationServices;
+  tokens: TokenServices;
+} {
   const { clock, logger, digests, credentials, tokenChecker, config, count } = options;
   const tokenSecret = config().values.textOrNull('delegation.token.secret.key');
   const users = new StoredScramUsers(credentials, digests, tokenSecret, () => clock.wallMs());
   const sasl = new SaslListeners({ digests, users, tokenChecker, config });
-  return { logIns: { clock, logger, sasl, count }, tokens: { credentials, digests, tokenSecret } };
+  return { logins: { clock, logger, sasl, count }, tokens: { credentials, digests, tokenSecret } };
 }

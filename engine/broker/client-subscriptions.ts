@@ -29,7 +29,7 @@ export function wantedOf(
   const metrics = new Set(matching.flatMap((each) => each.metrics));
   return {
     metrics: metrics.has('*') ? ['*'] : [...metrics].sort(),
-    intervalMs: matching.reduce((least, { intervalMs }) => Math.min(least, intervalMs), longestIntervalMs),
+    intervalMs: matching.reduce((min, { intervalMs }) => Math.min(min, intervalMs), longestIntervalMs),
   };
 }
 

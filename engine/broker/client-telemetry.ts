@@ -24,7 +24,7 @@ export interface ClientTelemetryOptions {
   readonly checksum: Checksum;
   readonly compression: Compression;
   /** The largest push, inflated. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** How much all clients together may push, so that the thread that reads the metrics keeps up. */
   readonly bytesPerSecond: number;
   subscriptions(): Iterable<SubscriptionConfigs>;
@@ -36,7 +36,7 @@ const never = Number.NEGATIVE_INFINITY;
 const { none, zstd, lz4, gzip, snappy } = compressionCodec;
 const acceptedCompressionTypes = [zstd, lz4, gzip, snappy];
 /** A small push costs as much as this many bytes. */
-const leastCostBytes = 1024;
+const minCostBytes = 1024;
 
 /**
  * The broker's side of KIP-714. A client uses one connection for it, so its state belongs to that connection and ends
@@ -52,7 +52,7 @@ export class ClientTelemetry {
   }
 
   subscribe(givenId: string, context: Request): Init<GetTelemetrySubscriptionsResponse> {
-    const { clock, random, mostBytes } = this.options;
+    const { clock, random, maxBytes } = this.options;
     const instance = this.instanceOf(givenId === reservedUuid.zero ? randomUuid(random) : givenId, context);
     const nowMs = clock.monotonicMs();
     const isDue = nowMs - Math.max(instance.askedAtMs, instance.pushedAtMs) >= instance.intervalMs;
@@ -67,7 +67,7 @@ export class ClientTelemetry {
       subscriptionId: instance.subscriptionId,
       acceptedCompressionTypes,
       pushIntervalMs: instance.intervalMs,
-      telemetryMaxBytes: mostBytes,
+      telemetryMaxBytes: maxBytes,
       deltaTemporality: true,
       requestedMetrics: [...instance.metrics],
     };
@@ -78,13 +78,13 @@ export class ClientTelemetry {
     const id = request.clientInstanceId;
     if (id === reservedUuid.zero || id === reservedUuid.one) return errorCode.INVALID_REQUEST;
     const instance = this.instanceOf(id, context);
-    const code = this.refusal(instance, request) || this.take(instance, request, context);
+    const code = this.errorOf(instance, request) || this.take(instance, request, context);
     instance.isTerminating = request.terminating;
     instance.mayAsk = code === errorCode.UNKNOWN_SUBSCRIPTION_ID || code === errorCode.UNSUPPORTED_COMPRESSION_TYPE;
     return code;
   }
 
-  private refusal(instance: TelemetryInstance, request: PushTelemetryRequest): number {
+  private errorOf(instance: TelemetryInstance, request: PushTelemetryRequest): number {
     if (instance.isTerminating) return errorCode.INVALID_REQUEST;
     const nowMs = this.options.clock.monotonicMs();
     if (instance.mayPush || nowMs - instance.pushedAtMs >= instance.intervalMs) {
@@ -93,7 +93,7 @@ export class ClientTelemetry {
     } else if (!request.terminating) return errorCode.THROTTLING_QUOTA_EXCEEDED;
     if (request.subscriptionId !== instance.subscriptionId) return errorCode.UNKNOWN_SUBSCRIPTION_ID;
     if (request.compressionType < none || request.compressionType > zstd) return errorCode.UNSUPPORTED_COMPRESSION_TYPE;
-    return request.metrics.length > this.options.mostBytes ? errorCode.TELEMETRY_TOO_LARGE : errorCode.NONE;
+    return request.metrics.length > this.options.maxBytes ? errorCode.TELEMETRY_TOO_LARGE : errorCode.NONE;
   }
 
   private take(
@@ -102,11 +102,11 @@ export class ClientTelemetry {
     context: Request,
   ): number {
     if (request.metrics.length === 0) return errorCode.NONE;
-    const { clock, mostBytes, bytesPerSecond, pushed } = this.options;
+    const { clock, maxBytes, bytesPerSecond, pushed } = this.options;
     const nowMs = clock.monotonicMs();
     if (this.paidUntilMs > nowMs + 1000) return errorCode.THROTTLING_QUOTA_EXCEEDED;
     const metrics = this.inflate(request);
-    const costBytes = Math.max(leastCostBytes, metrics?.length ?? mostBytes);
+    const costBytes = Math.max(minCostBytes, metrics?.length ?? maxBytes);
     this.paidUntilMs = Math.max(this.paidUntilMs, nowMs) + (1000 * costBytes) / bytesPerSecond;
     if (metrics === null) return errorCode.INVALID_RECORD;
     const { quotaClient } = context;
@@ -120,10 +120,10 @@ export class ClientTelemetry {
 
   /** A copy, because the request's memory is used again. Null: the bytes are damaged, or inflate to too many. */
   private inflate({ compressionType, metrics }: PushTelemetryRequest): Uint8Array | null {
-    const { compression, mostBytes } = this.options;
+    const { compression, maxBytes } = this.options;
     if (compressionType === none) return new Uint8Array(metrics);
     try {
-      return new Uint8Array(compression.decompress(compressionType as CompressionCodec, metrics, mostBytes));
+      return new Uint8Array(compression.decompress(compressionType as CompressionCodec, metrics, maxBytes));
     } catch (error) {
       if (error instanceof CompressionError) return null;
       throw error;

@@ -50,8 +50,8 @@ export const coordinatorTopics = {
  * is told otherwise, the state topic asks for no more, and then works with one replica missing.
  */
 function shareTopic({ values, fixed }: EffectiveBrokerConfig): CoordinatorTopic {
-  const orAtMost = (key: string, most: number): number =>
-    fixed.originals.has(key) ? values.number(key) : Math.min(values.number(key), most);
+  const orAtMost = (key: string, max: number): number =>
+    fixed.originals.has(key) ? values.number(key) : Math.min(values.number(key), max);
   const ofOffsets = values.number('offsets.topic.replication.factor');
   const replicationFactor = orAtMost('share.coordinator.state.topic.replication.factor', ofOffsets);
   return {

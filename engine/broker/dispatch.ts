@@ -27,7 +27,7 @@ export interface DispatchOptions {
 }
 
 /** The only requests that a client may send before it has authenticated. */
-const requestsOfLogIn: ReadonlySet<number> = new Set([keys.ApiVersions, keys.SaslHandshake, keys.SaslAuthenticate]);
+const requestsOfLogin: ReadonlySet<number> = new Set([keys.ApiVersions, keys.SaslHandshake, keys.SaslAuthenticate]);
 
 /** Reads a request's header, finds its API, and starts the request when the earlier ones allow it. */
 export class Dispatcher {
@@ -51,20 +51,20 @@ export class Dispatcher {
   }
 
   private startOrThrow(exchange: ExchangePort, connection: DispatchedConnection): boolean {
-    const { logIn, saslSession, isAuthenticated } = connection.peer;
-    if (logIn?.takesFrames === true) {
+    const { authentication, saslSession, isAuthenticated } = connection.peer;
+    if (authentication?.takesFrames === true) {
       if (connection.newestBefore(exchange) !== undefined) return false;
-      logIn.takeFrame(exchange);
+      authentication.takeFrame(exchange);
       return true;
     }
     const reader = this.reader.reset(exchange.bytes, exchange.start, exchange.end);
     const { apiKey, version, correlationId } = readRequestHeader(reader);
-    if (!isAuthenticated && !requestsOfLogIn.has(apiKey)) {
+    if (!isAuthenticated && !requestsOfLogin.has(apiKey)) {
       exchange.abort(`${apiRow(apiKey)?.name ?? `api key ${apiKey}`} came before the client had authenticated`);
       return true;
     }
     const hasExpired = saslSession !== undefined && exchange.receivedAtMs >= saslSession.endsAtMs;
-    if ((hasExpired || logIn?.isRunning === false) && !requestsOfLogIn.has(apiKey)) {
+    if ((hasExpired || authentication?.isRunning === false) && !requestsOfLogin.has(apiKey)) {
       exchange.abort('the SASL session is over, and the client did not renew it');
       return true;
     }
@@ -80,13 +80,13 @@ export class Dispatcher {
     }
     const { api } = row;
     const supported = version >= api.minVersion && version <= api.maxVersion;
-    if (!supported && row.answerUnsupported === undefined) {
+    if (!supported && row.respondUnsupported === undefined) {
       exchange.abort(`invalid version ${version} of ${api.name} (${api.minVersion} to ${api.maxVersion})`);
       return true;
     }
     exchange.overlapsKey = row.overlaps ? apiKey : -1;
     if (!supported) {
-      row.answerUnsupported?.(new Request(exchange, connection.peer, api, 0, correlationId, null, exchange.end));
+      row.respondUnsupported?.(new Request(exchange, connection.peer, api, 0, correlationId, null, exchange.end));
       return true;
     }
     const clientId = readClientId(reader, api.requestHeaderVersion(version));

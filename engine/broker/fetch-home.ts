@@ -28,10 +28,10 @@ export class FetchHome {
    */
   elsewhere(nowMs: number): number {
     if (this.total < limits.homeAfterBytes || nowMs < this.staysUntilMs) return -1;
-    const most = this.bytes.indexOf(Math.max(...this.bytes));
-    const isHome = most !== this.self && this.bytes[most]! >= this.total * limits.homeShare;
+    const max = this.bytes.indexOf(Math.max(...this.bytes));
+    const isHome = max !== this.self && this.bytes[max]! >= this.total * limits.homeShare;
     this.bytes.fill(0);
     this.total = 0;
-    return isHome ? most : -1;
+    return isHome ? max : -1;
   }
 }

@@ -16,8 +16,8 @@ export class FetchPartition {
   /** For a follower: where its log begins. */
   logStartOffset = -1;
   /** The values of the last answer. An incremental answer leaves out a partition in which nothing changed. */
-  answeredHighWatermark = -2;
-  answeredLogStartOffset = -2;
+  sentHighWatermark = -2;
+  sentLogStartOffset = -2;
 
   constructor(topic: string, topicBytes: Uint8Array, partition: number) {
     this.topic = topic;

@@ -20,7 +20,7 @@ export function shareGroupIdFault(groupId: string): string | null {
 }
 
 /** The error code for a request about the offsets of a share group that cannot exist; otherwise 0. */
-export function shareGroupRefusal(services: BrokerServices, groupId: string): number {
+export function shareGroupError(services: BrokerServices, groupId: string): number {
   if (!servesShareGroups(services)) return errorCode.UNSUPPORTED_VERSION;
   return groupId === '' || shareGroupIdFault(groupId) !== null ? errorCode.INVALID_GROUP_ID : 0;
 }

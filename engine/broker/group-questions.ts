@@ -5,7 +5,7 @@ import type { GroupApi, GroupCall, GroupReplies } from '../protocol/group-calls.
 export const offsetsTopic = '__consumer_offsets';
 
 /** A call to the groups of one partition, as plain data, because it may go to another thread. */
-export interface GroupQuestion {
+export interface GroupRequest {
   readonly kind: 'groups';
   readonly row: PartitionRow;
   readonly topicGeneration: number;
@@ -13,6 +13,6 @@ export interface GroupQuestion {
 }
 
 /** `errorCode` not 0: the groups were not asked, for this reason. */
-export type GroupAnswer<A extends GroupApi = GroupApi> =
+export type GroupResponse<A extends GroupApi = GroupApi> =
   | { readonly errorCode: 0; readonly reply: GroupReplies[A] }
   | { readonly errorCode: number; readonly reply: null };

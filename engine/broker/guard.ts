@@ -43,10 +43,10 @@ export class Guard {
       version,
       topicName: (id) => services.topicName(id),
     });
-    if ('refusal' in checked) {
+    if ('errorCode' in checked) {
       services.refused?.(context);
-      respond({ errorCode: checked.refusal } as unknown as Init<Res>);
-    } else if ('answer' in checked) respond(checked.answer);
+      respond({ errorCode: checked.errorCode } as unknown as Init<Res>);
+    } else if ('response' in checked) respond(checked.response);
     else handle(checked.request, completed(respond, checked.complete));
   }
 }

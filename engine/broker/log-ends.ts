@@ -5,15 +5,15 @@ import { errorCode } from '../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../protocol/generated/list-offsets-request.js';
 import { decode } from '../protocol/generated/list-offsets-response.js';
 import { askOwners, type OwnerItem, placeOf } from './ask-owners.ts';
-import type { ListOffsetsAnswer, ListOffsetsItem } from './partition-questions.ts';
+import type { ListOffsetsItem, ListOffsetsResult } from './partition-questions.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
 /** A partition whose high watermark is wanted. It is named once. */
-export interface EndQuestion {
+export interface OffsetEndRequest {
   readonly topic: string;
   readonly partition: number;
-  answered(errorCode: number, offset: number): void;
+  onResponse(errorCode: number, offset: number): void;
 }
 
 const codecs = { apiKey, lowestVersion, highestVersion, encode, decode };
@@ -24,25 +24,25 @@ const timeoutMs = 30_000;
 export function findLogEnds(
   services: BrokerServices,
   request: Request,
-  questions: readonly EndQuestion[],
+  requests: readonly OffsetEndRequest[],
   done: () => void,
 ): void {
   const { topics, partitions } = services;
-  const items: OwnerItem<ListOffsetsItem, ListOffsetsAnswer>[] = [];
-  const elsewhere: (EndQuestion & { readonly leader: NodeId })[] = [];
-  for (const question of questions) {
-    const topicRow = topics.findByNameString(question.topic);
-    const place = placeOf(services, topicRow, question.partition);
+  const items: OwnerItem<ListOffsetsItem, ListOffsetsResult>[] = [];
+  const elsewhere: (OffsetEndRequest & { readonly leader: NodeId })[] = [];
+  for (const request of requests) {
+    const topicRow = topics.findByNameString(request.topic);
+    const place = placeOf(services, topicRow, request.partition);
     if (typeof place !== 'number') {
       const { owner, row, topicGeneration } = place;
       items.push({
         owner,
         item: { row, topicGeneration, currentLeaderEpoch: -1, timestampMs: latest },
-        answered: (answer) =>
-          question.answered(answer?.errorCode ?? errorCode.LEADER_NOT_AVAILABLE, answer?.offset ?? -1),
+        onResponse: (response) =>
+          request.onResponse(response?.errorCode ?? errorCode.LEADER_NOT_AVAILABLE, response?.offset ?? -1),
       });
-    } else if (place === errorCode.UNKNOWN_TOPIC_OR_PARTITION) question.answered(place, -1);
-    else elsewhere.push({ ...question, leader: partitions.leader(topics.partitionRow(topicRow, question.partition)) });
+    } else if (place === errorCode.UNKNOWN_TOPIC_OR_PARTITION) request.onResponse(place, -1);
+    else elsewhere.push({ ...request, leader: partitions.leader(topics.partitionRow(topicRow, request.partition)) });
   }
   const byLeader = Map.groupBy(elsewhere, ({ leader }) => leader);
   const one = countdown(byLeader.size + 1, done);
@@ -57,25 +57,25 @@ export function findLogEnds(
 function askLeader(
   services: BrokerServices,
   leader: NodeId,
-  questions: readonly EndQuestion[],
+  requests: readonly OffsetEndRequest[],
   done: () => void,
 ): void {
   const topics = Array.from(
-    Map.groupBy(questions, ({ topic }) => topic),
+    Map.groupBy(requests, ({ topic }) => topic),
     ([name, some]) => ({
       name,
       partitions: some.map(({ partition }) => ({ partitionIndex: partition, timestamp: BigInt(latest) })),
     }),
   );
   services.callBroker(leader, codecs, { replicaId: readerId.consumer, topics, timeoutMs }, (response) => {
-    const answers = new Map(
+    const responses = new Map(
       response?.topics.flatMap(({ name, partitions }) =>
         partitions.map((each) => [`${each.partitionIndex} ${name}`, each]),
       ),
     );
-    for (const { topic, partition, answered } of questions) {
-      const answer = answers.get(`${partition} ${topic}`);
-      answered(answer?.errorCode ?? errorCode.LEADER_NOT_AVAILABLE, Number(answer?.offset ?? -1));
+    for (const { topic, partition, onResponse } of requests) {
+      const response = responses.get(`${partition} ${topic}`);
+      onResponse(response?.errorCode ?? errorCode.LEADER_NOT_AVAILABLE, Number(response?.offset ?? -1));
     }
     done();
   });

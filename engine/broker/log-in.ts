@@ -5,26 +5,26 @@ import type { Identity } from '../security/identity.ts';
 import { principalText } from '../security/principal.ts';
 import type { SaslServer, SaslStep } from '../security/sasl/exchange.ts';
 import type { SaslListener, SaslListeners } from '../security/sasl/sasl-listeners.ts';
-import type { LogInAnswer } from './peer-state.ts';
+import type { AuthenticationResult } from './peer-state.ts';
 import type { ExchangePort, Peer, SaslAuthentication } from './request.ts';
 
 /** The services of a listener's thread that log-ins use. */
-export interface LogInServices {
+export interface AuthenticationServices {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly sasl: SaslListeners;
-  count(result: 'logIns' | 'refusedLogIns'): void;
+  count(result: 'authentications' | 'failedAuthentications'): void;
 }
 
 /**
  * A SASL log-in on one connection. It begins with SaslHandshake. After that the mechanism gets the client's messages,
  * in SaslAuthenticate requests, or, after version 0 of the handshake, as bare frames.
  */
-export class LogIn implements SaslAuthentication {
+export class Authentication implements SaslAuthentication {
   readonly takesFrames: boolean;
   private readonly begunAtMs: number;
   private state: 'running' | 'failed' = 'running';
-  private readonly services: LogInServices;
+  private readonly services: AuthenticationServices;
   private readonly peer: Peer;
   private readonly mechanism: string;
   private readonly server: SaslServer;
@@ -33,7 +33,7 @@ export class LogIn implements SaslAuthentication {
   private readonly renewed: string | undefined;
 
   constructor(
-    services: LogInServices,
+    services: AuthenticationServices,
     peer: Peer,
     { mechanism, server, takesFrames }: { mechanism: string; server: SaslServer; takesFrames: boolean },
   ) {
@@ -52,18 +52,18 @@ export class LogIn implements SaslAuthentication {
   }
 
   /** Another request came before the log-in was complete. */
-  interrupt(requestName: string, exchange: ExchangePort, answer: () => void): void {
-    this.refuse(`${requestName} came during the log-in`, '', exchange, answer);
+  interrupt(requestName: string, exchange: ExchangePort, respond: () => void): void {
+    this.refuse(`${requestName} came during the log-in`, '', exchange, respond);
   }
 
   /** Takes a message, whose bytes must not change afterwards. A refusal is answered late, to slow down guessing. */
-  take(message: Uint8Array, exchange: ExchangePort, answered: (answer: LogInAnswer) => void): void {
+  take(message: Uint8Array, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
     const failed = (error: unknown): void => {
       this.state = 'failed';
       this.services.logger.error({ err: error, mechanism: this.mechanism }, 'a log-in failed unexpectedly');
       exchange.abort('the log-in failed unexpectedly');
     };
-    const took = (step: SaslStep): void => this.goOn(step, exchange, answered);
+    const took = (step: SaslStep): void => this.goOn(step, exchange, onResponse);
     try {
       const step = this.server.next(message);
       if (step instanceof Promise) step.then(took).catch(failed);
@@ -76,59 +76,63 @@ export class LogIn implements SaslAuthentication {
   /** Takes a frame that is a message, and answers with a frame. After a refusal the connection is only closed. */
   takeFrame(exchange: ExchangePort): void {
     const message = exchange.bytes.slice(exchange.start, exchange.end);
-    this.take(message, exchange, (answer) => {
-      if (answer.kind === 'refused') {
+    this.take(message, exchange, (response) => {
+      if (response.kind === 'refused') {
         exchange.abort('authentication failed');
         return;
       }
-      const frame = new Uint8Array(4 + answer.bytes.length);
-      new DataView(frame.buffer).setInt32(0, answer.bytes.length);
-      frame.set(answer.bytes, 4);
-      exchange.answer([frame]);
+      const frame = new Uint8Array(4 + response.bytes.length);
+      new DataView(frame.buffer).setInt32(0, response.bytes.length);
+      frame.set(response.bytes, 4);
+      exchange.respond([frame]);
     });
   }
 
-  private goOn(step: SaslStep, exchange: ExchangePort, answered: (answer: LogInAnswer) => void): void {
-    if (step.kind === 'challenge') answered({ kind: 'answer', bytes: step.bytes, sessionMs: 0 });
-    else if (step.kind === 'refused') this.refuse(step.reason, step.told ?? this.plainRefusal, exchange, answered);
-    else this.finish(step, exchange, answered);
+  private goOn(step: SaslStep, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
+    if (step.kind === 'challenge') onResponse({ kind: 'answer', bytes: step.bytes, sessionMs: 0 });
+    else if (step.kind === 'refused') this.refuse(step.reason, step.told ?? this.plainError, exchange, onResponse);
+    else this.finish(step, exchange, onResponse);
   }
 
   private finish(
     { bytes, session }: Extract<SaslStep, { kind: 'authenticated' }>,
     exchange: ExchangePort,
-    answered: (answer: LogInAnswer) => void,
+    onResponse: (response: AuthenticationResult) => void,
   ): void {
     const { peer, services, mechanism, renewed } = this;
     const { principal, expiresAtMs } = session;
     const old = peer.identity.principal;
     if (renewed !== undefined && mechanism !== renewed) {
       const text = `SASL mechanism '${mechanism}' requested by client is not supported for re-authentication of mechanism '${renewed}'`;
-      this.refuse(text, text, exchange, answered);
+      this.refuse(text, text, exchange, onResponse);
       return;
     }
     if (renewed !== undefined && (old.name !== principal.name || old.type !== principal.type)) {
       const text = `Cannot change principals during re-authentication from ${old.type}.${old.name}: ${principal.type}.${principal.name}`;
-      this.refuse(text, text, exchange, answered);
+      this.refuse(text, text, exchange, onResponse);
       return;
     }
-    const mostMs = this.listener.maxSessionMs(mechanism);
+    const maxMs = this.listener.maxSessionMs(mechanism);
     const leftMs = expiresAtMs === undefined ? Number.POSITIVE_INFINITY : expiresAtMs - services.clock.wallMs();
-    const sessionMs = Math.max(0, Math.min(leftMs, mostMs > 0 ? mostMs : Number.POSITIVE_INFINITY));
+    const sessionMs = Math.max(0, Math.min(leftMs, maxMs > 0 ? maxMs : Number.POSITIVE_INFINITY));
     const endsAtMs = services.clock.monotonicMs() + sessionMs;
     const earliestMs = this.begunAtMs + (renewed === undefined ? 0 : 1000);
     const renewableAtMs = endsAtMs === Number.POSITIVE_INFINITY ? endsAtMs : earliestMs;
     peer.saslSession = { mechanism, endsAtMs, renewableAtMs };
-    peer.logIn = undefined;
+    peer.authentication = undefined;
     peer.identity = { ...peer.identity, principal };
     peer.isAuthenticated = true;
-    services.count('logIns');
+    services.count('authentications');
     const event = renewed === undefined ? 'a client has logged in' : 'a client has renewed its session';
     services.logger.debug({ client: peer.identity.host, principal: principalText(principal), mechanism }, event);
-    answered({ kind: 'answer', bytes, sessionMs: sessionMs === Number.POSITIVE_INFINITY ? 0 : Math.floor(sessionMs) });
+    onResponse({
+      kind: 'answer',
+      bytes,
+      sessionMs: sessionMs === Number.POSITIVE_INFINITY ? 0 : Math.floor(sessionMs),
+    });
   }
 
-  private get plainRefusal(): string {
+  private get plainError(): string {
     const what = this.renewed === undefined ? 'authentication' : 're-authentication';
     return `Authentication failed during ${what} due to invalid credentials with SASL mechanism ${this.mechanism}`;
   }
@@ -137,32 +141,32 @@ export class LogIn implements SaslAuthentication {
     reason: string,
     message: string,
     exchange: ExchangePort,
-    answered: (answer: LogInAnswer) => void,
+    onResponse: (response: AuthenticationResult) => void,
   ): void {
     this.state = 'failed';
     refuseLate(this.services, this.listener, this.peer.identity, exchange, `${this.mechanism}: ${reason}`, () =>
-      answered({ kind: 'refused', message }),
+      onResponse({ kind: 'refused', message }),
     );
   }
 }
 
 /** Answers a failed log-in after the configured delay, then closes the connection. */
 export function refuseLate(
-  { clock, logger, count }: LogInServices,
+  { clock, logger, count }: AuthenticationServices,
   { failureDelayMs }: SaslListener,
   { host: client, listenerName: listener }: Identity,
   exchange: ExchangePort,
   reason: string,
-  answer: () => void,
+  respond: () => void,
 ): void {
-  count('refusedLogIns');
+  count('failedAuthentications');
   logger.warn({ client, listener, reason }, 'a client could not log in');
   exchange.releaseRequest();
   clock.schedule(failureDelayMs, () => {
     if (exchange.isGone) return;
-    answer();
+    respond();
     // The client closes the connection when it has read the answer. If it does not, it is closed here.
-    clock.schedule(limits.refusedLogInMs, () => {
+    clock.schedule(limits.failedAuthenticationDelayMs, () => {
       if (!exchange.isGone) exchange.abort('authentication failed');
     });
   });

@@ -2,13 +2,13 @@ import type { Clock } from '../base/clock.ts';
 import type { Peer, Request } from './request.ts';
 
 /** Makes an answer in steps, between which the thread does other work. */
-export type AnswerSteps<T> = Iterator<unknown, T, undefined>;
+export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
 
 /**
  * Answers of a thread that are too long to be made in one go: they are made in steps, between which other requests have
  * their turn. Only one is made at a time, because each takes megabytes until it is sent.
  */
-export class LongAnswers {
+export class LongResponses {
   private readonly clock: Clock;
   private isMaking = false;
   private readonly waiting = new Map<Peer, () => void>();
@@ -27,7 +27,7 @@ export class LongAnswers {
    * Runs the steps, one in each turn. `done` gets their result, `failed` what they or `done` throw. If the connection
    * is gone, neither is called.
    */
-  make<T>(request: Request, steps: AnswerSteps<T>, done: (made: T) => void, failed: (error: unknown) => void): void {
+  make<T>(request: Request, steps: ResponseSteps<T>, done: (made: T) => void, failed: (error: unknown) => void): void {
     this.isMaking = true;
     this.clock.schedule(0, () => {
       if (!isDone(request, steps, done, failed)) {
@@ -45,7 +45,7 @@ export class LongAnswers {
    */
   prepare<T>(
     request: Request,
-    begin: () => AnswerSteps<T>,
+    begin: () => ResponseSteps<T>,
     done: (made: T) => void,
     failed: (error: unknown) => void,
   ): void {
@@ -68,7 +68,7 @@ export class LongAnswers {
 /** Runs one step. */
 function isDone<T>(
   { exchange }: Request,
-  steps: AnswerSteps<T>,
+  steps: ResponseSteps<T>,
   done: (made: T) => void,
   failed: (error: unknown) => void,
 ): boolean {

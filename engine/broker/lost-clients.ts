@@ -12,7 +12,7 @@ import { endpointOf } from './endpoint-of.ts';
 import type { Request } from './request.ts';
 
 /** With these requests a client finds out where to go. Any other one shows that it has come to the right broker. */
-const questions: readonly number[] = [
+const requests: readonly number[] = [
   apiKey.Metadata,
   apiKey.FindCoordinator,
   apiKey.ApiVersions,
@@ -48,7 +48,7 @@ export class LostClients {
 
   /** Called for each request of a connection until one is no question. */
   started({ api, peer, clientId, identity }: Request): void {
-    if (questions.includes(api.key)) return;
+    if (requests.includes(api.key)) return;
     peer.hasArrived = true;
     Atomics.store(this.known, placeOf(identity.host, clientId), 1);
   }
@@ -68,7 +68,7 @@ export class LostClients {
       peer.asking = { count: 0, sinceMs: nowMs };
     }
     peer.asking.count += 1;
-    if (peer.asking.count !== limits.questions) return;
+    if (peer.asking.count !== limits.requests) return;
     const place = placeOf(host, clientId);
     if (Atomics.exchange(this.known, place, 1) === 1) return;
     const own = services.cluster().brokers.find(({ id }) => id === services.nodeId);

@@ -4,7 +4,7 @@ import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-mar
 import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';
 
 /** Rare questions to the shard that owns a partition, as plain data, because they may go to another thread. */
-export type PartitionQuestion =
+export type PartitionRequest =
   | {
       readonly kind: 'listOffsets';
       readonly items: readonly ListOffsetsItem[];
@@ -30,22 +30,22 @@ export type PartitionQuestion =
 
 /** The result of one item, by the kind of the request. A response has one result for each item, in their order. */
 export interface PartitionResults {
-  readonly listOffsets: ListOffsetsAnswer;
-  readonly epochEnds: EpochEndAnswer;
-  readonly deleteRecords: DeleteRecordsAnswer;
+  readonly listOffsets: ListOffsetsResult;
+  readonly epochEnds: EpochEndResponse;
+  readonly deleteRecords: DeleteRecordsResult;
   readonly restore: RestoreBatchesResponse;
-  readonly producers: ProducersAnswer;
-  readonly logSizes: LogSizeAnswer;
+  readonly producers: ProducersResponse;
+  readonly logSizes: LogSizeResponse;
   readonly joins: boolean;
-  readonly alterLogDirs: AlterLogDirAnswer;
+  readonly alterLogDirs: AlterLogDirResult;
 }
 
-export type PartitionResponse<Request extends PartitionQuestion> = readonly PartitionResults[Request['kind']][];
+export type PartitionResponse<Request extends PartitionRequest> = readonly PartitionResults[Request['kind']][];
 
 /** The requests whose items have this result. */
 export type PartitionRequestFor<Result> = {
   [Kind in keyof PartitionResults]: PartitionResults[Kind] extends Result
-    ? Extract<PartitionQuestion, { kind: Kind }>
+    ? Extract<PartitionRequest, { kind: Kind }>
     : never;
 }[keyof PartitionResults];
 
@@ -64,7 +64,7 @@ export interface ListOffsetsItem extends PartitionItem {
   readonly timestampMs: number;
 }
 
-export interface ListOffsetsAnswer {
+export interface ListOffsetsResult {
   readonly errorCode: number;
   readonly offset: number;
   readonly timestampMs: number;
@@ -76,7 +76,7 @@ export interface EpochEndItem extends PartitionItem {
   readonly leaderEpoch: number;
 }
 
-export interface EpochEndAnswer {
+export interface EpochEndResponse {
   readonly errorCode: number;
   readonly leaderEpoch: number;
   readonly endOffset: number;
@@ -89,7 +89,7 @@ export interface DeleteRecordsItem extends PartitionItem {
   readonly timeoutMs: number;
 }
 
-export interface DeleteRecordsAnswer {
+export interface DeleteRecordsResult {
   readonly errorCode: number;
   /** The lowest log start of all live replicas; -1 if it is not known. */
   readonly lowWatermark: number;
@@ -100,11 +100,11 @@ export interface RestoreItem extends PartitionItem {
 }
 
 export interface ProducersItem extends PartitionItem {
-  /** How many producers to skip: an answer has at most `limits.producersPerAnswer`. */
+  /** How many producers to skip: an answer has at most `limits.producersPerResponse`. */
   readonly skip: number;
 }
 
-export interface ProducersAnswer {
+export interface ProducersResponse {
   readonly errorCode: number;
   readonly producers: readonly ProducerDescription[];
 }
@@ -119,7 +119,7 @@ export interface ProducerDescription {
   readonly currentTxnStartOffset: number;
 }
 
-export interface LogSizeAnswer {
+export interface LogSizeResponse {
   readonly errorCode: number;
   readonly sizeBytes: number;
   readonly logDirectory: number;
@@ -133,7 +133,7 @@ export interface AlterLogDirItem {
   readonly directory: number;
 }
 
-export interface AlterLogDirAnswer {
+export interface AlterLogDirResult {
   readonly errorCode: number;
 }
 

@@ -2,7 +2,7 @@
 import type { WantedMetrics } from './client-subscriptions.ts';
 
 /** The answer to the client's last message. */
-export type LogInAnswer =
+export type AuthenticationResult =
   | { readonly kind: 'answer'; readonly bytes: Uint8Array; readonly sessionMs: number }
   | { readonly kind: 'refused'; readonly message: string };
 

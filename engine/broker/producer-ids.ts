@@ -11,7 +11,7 @@ export interface ProducerIdBlock {
 }
 
 /** Asks the controller for the next block (AllocateProducerIds). */
-export type BlockSource = (answered: (block: ProducerIdBlock) => void) => void;
+export type BlockSource = (onResponse: (block: ProducerIdBlock) => void) => void;
 
 /** With code 0 there is an id. */
 export type IdTaken = (errorCode: number, producerId: bigint) => void;
@@ -32,7 +32,7 @@ export class ProducerIds {
   private reserve: ProducerIdBlock | undefined;
   private prefetchBelow = 0;
   private isAsking = false;
-  private isAnswerStale = false;
+  private isResponseStale = false;
   private waiting: IdTaken[] = [];
   private timer: Timer | undefined;
 
@@ -65,7 +65,7 @@ export class ProducerIds {
   discard(): void {
     this.left = 0;
     this.reserve = undefined;
-    this.isAnswerStale = this.isAsking;
+    this.isResponseStale = this.isAsking;
   }
 
   private ask(): void {
@@ -76,8 +76,8 @@ export class ProducerIds {
 
   private received(block: ProducerIdBlock): void {
     this.isAsking = false;
-    if (this.isAnswerStale) {
-      this.isAnswerStale = false;
+    if (this.isResponseStale) {
+      this.isResponseStale = false;
       this.ask();
       return;
     }

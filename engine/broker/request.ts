@@ -8,7 +8,7 @@ import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
 import type { FetchHome } from './fetch-home.ts';
-import type { Asking, AuthenticatedSession, LogInAnswer, TelemetryInstance } from './peer-state.ts';
+import type { Asking, AuthenticatedSession, AuthenticationResult, TelemetryInstance } from './peer-state.ts';
 
 /** A request frame and the way to answer it: the part of engine/net's Exchange that the broker uses. */
 export interface ExchangePort {
@@ -30,7 +30,7 @@ export interface ExchangePort {
   readonly isForwarded?: boolean;
   /** The client is gone, so no answer can be sent. */
   readonly isGone: boolean;
-  answer(parts: readonly Sendable[], releases?: Releases): void;
+  respond(parts: readonly Sendable[], releases?: Releases): void;
   abort(reason: string): void;
   /** Absent where another part of the node holds the client back. */
   throttle?(forMs: number): void;
@@ -42,8 +42,8 @@ export interface SaslAuthentication {
   /** Whether every frame of the connection is a message of the mechanism. */
   readonly takesFrames: boolean;
   readonly isRunning: boolean;
-  interrupt(requestName: string, exchange: ExchangePort, answer: () => void): void;
-  take(message: Uint8Array, exchange: ExchangePort, answered: (answer: LogInAnswer) => void): void;
+  interrupt(requestName: string, exchange: ExchangePort, respond: () => void): void;
+  take(message: Uint8Array, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void;
   takeFrame(exchange: ExchangePort): void;
 }
 
@@ -62,7 +62,7 @@ export interface Peer {
    */
   isAuthenticated: boolean;
   /** A SASL exchange that is under way or has failed. */
-  logIn?: SaslAuthentication | undefined;
+  authentication?: SaslAuthentication | undefined;
   /** The result of the last SASL exchange that succeeded. */
   saslSession?: AuthenticatedSession | undefined;
   /** Decides what the client may do; absent if it may do everything. */
@@ -150,16 +150,16 @@ export class Request {
   }
 
   /** Answers with a body given as segments, some of which may have a release (`ExchangePort.answer`). */
-  answerBody(segments: readonly Sendable[], releases?: Releases): void {
+  respondToBody(segments: readonly Sendable[], releases?: Releases): void {
     const header = new Uint8Array(this.replyHeaderBytes);
     let bodyBytes = 0;
     for (const segment of segments) bodyBytes += sendableBytes(segment);
     this.writeReplyHeader(header, bodyBytes);
-    this.exchange.answer([header, ...segments], releases && [undefined, ...releases]);
+    this.exchange.respond([header, ...segments], releases && [undefined, ...releases]);
   }
 
   /** Answers with a body that `encode` writes. */
-  answerEncoded(encode: (writer: Writer) => void): void {
+  respondEncoded(encode: (writer: Writer) => void): void {
     const headerBytes = this.replyHeaderBytes;
     const writer = replies.next();
     writer.skip(headerBytes);
@@ -167,14 +167,14 @@ export class Request {
     const segments = writer.segments();
     this.writeReplyHeader(segments[0]!, writer.sizeBytes - headerBytes);
     const { whenSent } = this;
-    this.exchange.answer(segments, whenSent && [...new Array(segments.length - 1), whenSent]);
+    this.exchange.respond(segments, whenSent && [...new Array(segments.length - 1), whenSent]);
   }
 
   /** Answers with segments, the first of which begins with room for the header. */
-  answerSegments(segments: readonly Uint8Array[]): void {
+  respondToSegments(segments: readonly Uint8Array[]): void {
     const bytes = segments.reduce((sum, segment) => sum + segment.length, 0);
     this.writeReplyHeader(segments[0]!, bytes - this.replyHeaderBytes);
-    this.exchange.answer(segments);
+    this.exchange.respond(segments);
   }
 }
 

@@ -18,17 +18,17 @@ import type { Authorizer } from '../security/authorizer.ts';
 import type { Quotas } from '../security/quotas.ts';
 import type { TokenServices } from './authentication.ts';
 import type { FetchSessionCache } from './fetch-sessions.ts';
-import type { GroupAnswer, GroupQuestion } from './group-questions.ts';
-import type { LogInServices } from './log-in.ts';
-import type { LongAnswers } from './long-answers.ts';
+import type { GroupRequest, GroupResponse } from './group-questions.ts';
+import type { AuthenticationServices } from './log-in.ts';
+import type { LongResponses } from './long-answers.ts';
 import type { LostClients } from './lost-clients.ts';
-import type { PartitionQuestion, PartitionResponse, WakeListQuery, WakeListResult } from './partition-questions.ts';
+import type { PartitionRequest, PartitionResponse, WakeListQuery, WakeListResult } from './partition-questions.ts';
 import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
-import type { MarkerItem, TransactionAnswer, TransactionQuestion } from './transaction-questions.ts';
+import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-questions.ts';
 import type { WatchServices } from './watch.ts';
 
 /** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
@@ -52,7 +52,7 @@ export interface BrokerServices {
   readonly fetch: FetchPort;
   readonly fetchSessions: FetchSessionCache;
   readonly shares: ShareServices;
-  readonly longAnswers: LongAnswers;
+  readonly longResponses: LongResponses;
   readonly lostClients?: LostClients;
   readonly watch?: WatchServices;
   cluster(): ClusterView;
@@ -63,7 +63,7 @@ export interface BrokerServices {
    * Forwards a request to the controller, with `body` instead of its own if given. `answered` gets the response's body
    * in the request's version.
    */
-  forward(request: Request, answered: (body: Uint8Array | null) => void, body?: Uint8Array): void;
+  forward(request: Request, onResponse: (body: Uint8Array | null) => void, body?: Uint8Array): void;
   /** Creates topics with the broker's defaults for a client. Calls back with the error code of each that failed. */
   createTopics(
     names: readonly string[],
@@ -79,11 +79,15 @@ export interface BrokerServices {
   /** Asks the owner of a partition a rare question. Undefined: the owner died before it could answer. */
   askPartition(
     owner: ThreadIndex,
-    question: PartitionQuestion,
-    answered: (answer: PartitionResponse<PartitionQuestion> | undefined) => void,
+    request: PartitionRequest,
+    onResponse: (response: PartitionResponse<PartitionRequest> | undefined) => void,
   ): void;
   /** Asks a shard for its calls to followers. Undefined: it died before it could answer. */
-  askCalls(shard: ThreadIndex, question: WakeListQuery, answered: (answer: WakeListResult) => void): { cancel(): void };
+  askCalls(
+    shard: ThreadIndex,
+    request: WakeListQuery,
+    onResponse: (response: WakeListResult) => void,
+  ): { cancel(): void };
   /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**
@@ -92,20 +96,20 @@ export interface BrokerServices {
    */
   askGroups(
     owner: ThreadIndex,
-    question: GroupQuestion,
-    answered: (answer: GroupAnswer | undefined) => void,
+    request: GroupRequest,
+    onResponse: (response: GroupResponse | undefined) => void,
   ): { cancel(): void };
   /** Calls the transactional ids of a partition. Undefined: their thread died before it could answer. */
   askTransactions(
     owner: ThreadIndex,
-    question: TransactionQuestion,
-    answered: (answer: TransactionAnswer | undefined) => void,
+    request: TransactionRequest,
+    onResponse: (response: TransactionResponse | undefined) => void,
   ): void;
   /** Has markers written into partitions of one shard: one code for each; undefined if the shard died. */
   writeMarkers(
     owner: ThreadIndex,
     items: readonly MarkerItem[],
-    answered: (codes: readonly number[] | undefined) => void,
+    onResponse: (codes: readonly number[] | undefined) => void,
   ): void;
   /** The share coordinators, of this node and of others. */
   readonly shareState: ShareStateService;
@@ -114,14 +118,14 @@ export interface BrokerServices {
     node: NodeId,
     codecs: CallCodecs<Req, Res>,
     request: Init<Req>,
-    answered: (response: Res | null) => void,
+    onResponse: (response: Res | null) => void,
   ): void;
   readonly patterns: Patterns;
   readonly checkStores?: CheckStores | undefined;
   /** Monotonic, and the same for all threads. */
   sharedMs(): number;
   /** The node's log directories, in the order of `log.dirs`. */
-  logDirectories(answered: (directories: readonly LogDirectoryView[]) => void): void;
+  logDirectories(onResponse: (directories: readonly LogDirectoryView[]) => void): void;
   /** Whether this node's replica of a partition lies in an offline log directory, or cannot be opened. */
   isOffline(row: PartitionRow): boolean;
   /** The configs of all groups (type 32) or client metrics subscriptions (16) that have any, by name. */
@@ -134,7 +138,7 @@ export interface BrokerServices {
   /** A request failed because of an error in the broker. */
   fail(request: Request, error: unknown): void;
   readonly metrics: ServedCounters;
-  readonly logIns: LogInServices;
+  readonly logins: AuthenticationServices;
   readonly tokens: TokenServices;
 }
 

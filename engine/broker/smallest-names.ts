@@ -3,18 +3,18 @@
  * skipped; the others are sorted each time their number has reached twice `most`.
  */
 export class SmallestNames {
-  private readonly most: number;
+  private readonly max: number;
   private names: string[] = [];
   private bound: string | undefined;
 
-  constructor(most: number) {
-    this.most = most;
+  constructor(max: number) {
+    this.max = max;
   }
 
   add(name: string): void {
     if (this.bound !== undefined && name >= this.bound) return;
     this.names.push(name);
-    if (this.names.length >= 2 * this.most) this.cut();
+    if (this.names.length >= 2 * this.max) this.cut();
   }
 
   sorted(): readonly string[] {
@@ -24,8 +24,8 @@ export class SmallestNames {
 
   private cut(): void {
     this.names.sort();
-    if (this.names.length < this.most) return;
-    this.names.length = this.most;
-    this.bound = this.names[this.most - 1];
+    if (this.names.length < this.max) return;
+    this.names.length = this.max;
+    this.bound = this.names[this.max - 1];
   }
 }

@@ -6,7 +6,7 @@ import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
 /** Topics that a shard is creating, or could not create. Further ones wait for a later heartbeat. */
-const mostAttempts = 2000;
+const maxAttempts = 2000;
 const namedFailures = 3;
 
 interface Attempt {
@@ -41,7 +41,7 @@ export function createStreamsTopics(
   });
   const nowMs = services.sharedMs();
   for (const [name, { untilMs }] of attempts) if (untilMs <= nowMs) attempts.delete(name);
-  const due = topics.filter(({ name }) => !attempts.has(name)).slice(0, mostAttempts - attempts.size);
+  const due = topics.filter(({ name }) => !attempts.has(name)).slice(0, maxAttempts - attempts.size);
   if (due.length > 0) begin(services, request, due, attempts, pauseMs);
   if (failures.length === 0) return '';
   const more = failures.length > namedFailures ? ` and ${failures.length - namedFailures} more` : '';

@@ -41,17 +41,17 @@ export function takePart(
   request: Request,
   participant: Participant,
   topics: readonly TopicIndexes[],
-  answered: (codes: readonly number[], verifiedAtMs: number) => void,
+  onResponse: (codes: readonly number[], verifiedAtMs: number) => void,
 ): void {
   const askedAtMs = services.sharedMs();
   if (!participant.adds && !services.config().values.boolean('transaction.partition.verification.enable')) {
-    answered(codesFor(topics, errorCode.NONE), askedAtMs);
+    onResponse(codesFor(topics, errorCode.NONE), askedAtMs);
     return;
   }
   ask(services, request, participant, topics, (codes) => {
     // A partition that was added may have waited for the end of the transaction before. If the new one ends before the
     // batch comes, the batch has an old epoch, and is refused for that.
-    answered(codes, participant.adds ? services.sharedMs() : askedAtMs);
+    onResponse(codes, participant.adds ? services.sharedMs() : askedAtMs);
   });
 }
 
@@ -60,7 +60,7 @@ function ask(
   request: Request,
   participant: Participant,
   topics: readonly TopicIndexes[],
-  answered: (codes: readonly number[]) => void,
+  onResponse: (codes: readonly number[]) => void,
 ): void {
   const everywhere = (code: number): number[] => codesFor(topics, code);
   const { transactionalId, producerId, epoch, adds } = participant;
@@ -69,7 +69,7 @@ function ask(
   const row = partition < 0 ? -1 : services.topics.partitionRow(topicRow, partition);
   const leader = row < 0 ? -1 : services.partitions.leader(row);
   if (leader < 0) {
-    answered(everywhere(errorCode.COORDINATOR_NOT_AVAILABLE));
+    onResponse(everywhere(errorCode.COORDINATOR_NOT_AVAILABLE));
   } else if (leader !== services.nodeId) {
     const transaction = { transactionalId, producerId, producerEpoch: epoch, verifyOnly: !adds };
     const asked = {
@@ -81,18 +81,18 @@ function ask(
       ],
     };
     services.callBroker<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(leader, codecs, asked, (response) => {
-      answered(response === null ? everywhere(errorCode.COORDINATOR_NOT_AVAILABLE) : codesOf(response, topics));
+      onResponse(response === null ? everywhere(errorCode.COORDINATOR_NOT_AVAILABLE) : codesOf(response, topics));
     });
   } else if (adds) {
     const call = { api: 'addPartitions', transactionalId, producerId, epoch, topics, clientVersion: 2 } as const;
     callTransaction(services, request, call, (code, reply) =>
-      answered(everywhere(code === 0 ? reply!.errorCode : code)),
+      onResponse(everywhere(code === 0 ? reply!.errorCode : code)),
     );
   } else {
     const call = { api: 'verifyPartitions', transactionalId, producerId, epoch, topics } as const;
     callTransaction(services, request, call, (code, reply) => {
       const refused = code === 0 ? reply!.errorCode : code;
-      answered(refused === 0 ? reply!.codes : everywhere(refused));
+      onResponse(refused === 0 ? reply!.codes : everywhere(refused));
     });
   }
 }
@@ -122,7 +122,7 @@ function codesOf(response: Init<AddPartitionsToTxnResponse>, topics: readonly To
  *
  * @param knowsAbortable whether its version of the API has TRANSACTION_ABORTABLE (KIP-1050).
  */
-export function refusalOf(code: number, { adds }: Participant, knowsAbortable: boolean): number {
+export function errorOf(code: number, { adds }: Participant, knowsAbortable: boolean): number {
   switch (code) {
     case errorCode.PRODUCER_FENCED:
       return errorCode.INVALID_PRODUCER_EPOCH;

@@ -6,7 +6,7 @@ import type { PartitionItem } from './partition-questions.ts';
 export const transactionTopic = '__transaction_state';
 
 /** A call to the transactional ids of one partition, as plain data, because it may go to another thread. */
-export interface TransactionQuestion {
+export interface TransactionRequest {
   readonly kind: 'transactions';
   readonly row: PartitionRow;
   readonly topicGeneration: number;
@@ -14,12 +14,12 @@ export interface TransactionQuestion {
 }
 
 /** `errorCode` not 0: the transactional ids were not asked, for this reason. */
-export type TransactionAnswer<A extends TransactionApi = TransactionApi> =
+export type TransactionResponse<A extends TransactionApi = TransactionApi> =
   | { readonly errorCode: 0; readonly reply: TransactionReplies[A] }
   | { readonly errorCode: number; readonly reply: null };
 
 /** Markers for partitions that one shard owns: one error code for each, in their order, when they are committed. */
-export interface MarkerQuestion {
+export interface MarkerRequest {
   readonly kind: 'markers';
   readonly items: readonly MarkerItem[];
 }

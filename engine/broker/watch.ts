@@ -11,9 +11,9 @@ export interface WatchServices {
   /** Absent unless the node takes the metrics of clients. */
   readonly telemetry: ClientTelemetry | undefined;
   /** Asks all shards. */
-  load(withGroups: boolean, answered: (load: BrokerLoad) => void): void;
+  load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void;
   /** Null: tiered storage is off. */
-  tierStatus(answered: (answer: TierStatusResponse | null) => void): void;
+  tierStatus(onResponse: (response: TierStatusResponse | null) => void): void;
   /** For each position what follows it, or an error code. This node must lead the partitions. */
-  unreadHere(positions: readonly ReadPosition[], answered: (unread: readonly (Unread | number)[]) => void): void;
+  unreadHere(positions: readonly ReadPosition[], onResponse: (unread: readonly (Unread | number)[]) => void): void;
 }

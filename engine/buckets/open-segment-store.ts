@@ -22,7 +22,7 @@ const backendPackage = 'io.aiven.kafka.tieredstorage.storage.';
 const s3Backend = `${backendPackage}s3.S3Storage`;
 const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 /** OAEP with SHA3-512 needs 130 bytes beside the 32 of a data key. */
-const leastKeyBits = 1296;
+const minKeyBits = 1296;
 
 /** A broker needs a directory that it can write. A command takes one as it is, and creates nothing. */
 type DirectoryNeed = 'writable' | 'existing';
@@ -138,7 +138,7 @@ function readKey(settings: BucketSettings, name: string, parse: (pem: string) =>
   const path = settings.required(name);
   try {
     const key = parse(new TextDecoder().decode(readFileSync(path)));
-    if (key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) >= leastKeyBits) return key;
+    if (key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) >= minKeyBits) return key;
     throw new Error('it is too short or of another kind');
   } catch (error) {
     throw settings.error(name, `must name an RSA key of 2048 bits or more in PEM: ${(error as Error).message}`);

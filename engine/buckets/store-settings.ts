@@ -58,10 +58,10 @@ export class BucketSettings {
     return value === 'true';
   }
 
-  number(key: string, least: number, most: number): number | undefined {
+  number(key: string, min: number, max: number): number | undefined {
     const value = this.text(key);
     if (value === undefined) return undefined;
-    if (/^\+?\d+$/.test(value) && Number(value) >= least && Number(value) <= most) return Number(value);
-    throw this.error(key, `must be a whole number from ${least} to ${most}, not ${value}`);
+    if (/^\+?\d+$/.test(value) && Number(value) >= min && Number(value) <= max) return Number(value);
+    throw this.error(key, `must be a whole number from ${min} to ${max}, not ${value}`);
   }
 }

@@ -9,7 +9,7 @@ import { FetchHome } from '../broker/fetch-home.ts';
 import { fetchConsumerKey, fetchFollowerKey } from '../metrics/cell-layout.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { Connection, RequestHandler } from '../net/connection.ts';
-import type { ConnectionCounts, ConnectionRefusal } from '../net/connection-counts.ts';
+import type { ConnectionCounts, ConnectionRejection } from '../net/connection-counts.ts';
 import type { Exchange } from '../net/exchange.ts';
 import type { IngressMemory } from '../net/ingress-memory.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
@@ -23,7 +23,7 @@ import type { ListenerTerms } from './listener-terms.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
 import { ServedConnection } from './served-connection.ts';
-import { UnreadAnswers } from './unread-answers.ts';
+import { UnreadResponses } from './unread-answers.ts';
 import { WaitingConnections } from './waiting-connections.ts';
 
 export interface ConnectionsOptions {
@@ -77,11 +77,11 @@ export class Connections implements RequestHandler {
   private readonly held = new Set<Connection>();
   /** The sum of their weights, and its bound. */
   private underWay = 0;
-  private readonly mostUnderWay: number;
+  private readonly maxInFlight: number;
   private nowTickMs: number;
   private isFlushing = false;
   private readonly holders = new MemoryHolders((connection) => connection.heldForPeer);
-  private readonly unread: UnreadAnswers;
+  private readonly unread: UnreadResponses;
   private readonly mover: ConnectionMover | undefined;
   private nextId = 0;
 
@@ -90,8 +90,8 @@ export class Connections implements RequestHandler {
     const { counts, clock, random, moves, logger } = options;
     this.mover = moves && new ConnectionMover({ moves, counts, clock, logger, left: (gone) => this.forget(gone) });
     this.waiting = new WaitingConnections({ counts, clock, random, letIn: (connection) => this.letIn(connection) });
-    this.unread = new UnreadAnswers(options.requestTurn);
-    this.mostUnderWay = options.requestsAtOnce * limits.requestWeight;
+    this.unread = new UnreadResponses(options.requestTurn);
+    this.maxInFlight = options.requestsAtOnce * limits.requestWeight;
     this.nowTickMs = clock.monotonicMs();
   }
 
@@ -127,7 +127,7 @@ export class Connections implements RequestHandler {
     return this.options.isOfBrokers?.(listenerName) ?? false;
   }
 
-  private refused(client: string, limit: ConnectionRefusal | 'max.connection.creation.rate'): void {
+  private refused(client: string, limit: ConnectionRejection | 'max.connection.creation.rate'): void {
     const { metrics, logger } = this.options;
     metrics.add('refusedConnections', 1);
     const reason = limit === 'open files' ? 'the process may not have more files open (ulimit -n)' : limit;
@@ -160,7 +160,7 @@ export class Connections implements RequestHandler {
       id: this.nextId++,
       identity: newcomer(transport, terms),
       isAuthenticated: !usesSasl(terms.protocol),
-      logIn: undefined,
+      authentication: undefined,
       saslSession: undefined,
       authorizer: this.options.authorizer,
       clientSoftwareName: 'unknown',
@@ -209,7 +209,7 @@ export class Connections implements RequestHandler {
     const key = (exchange.bytes[exchange.start]! << 8) | exchange.bytes[exchange.start + 1]!;
     if (this.unread.holdBack(exchange.connection, key)) return false;
     const isFirst = exchange.connection.inFlightCount === 1;
-    if (!isFirst && this.underWay >= this.mostUnderWay) {
+    if (!isFirst && this.underWay >= this.maxInFlight) {
       this.held.add(exchange.connection);
       return false;
     }
@@ -344,7 +344,7 @@ export class Connections implements RequestHandler {
 
   /** Connections that waited start the requests that they can, and go to the end of the queue if some are left. */
   private releaseHeld(): void {
-    for (let left = this.held.size; left > 0 && this.underWay < this.mostUnderWay; left--) {
+    for (let left = this.held.size; left > 0 && this.underWay < this.maxInFlight; left--) {
       const [connection] = this.held;
       this.held.delete(connection!);
       connection!.proceed();

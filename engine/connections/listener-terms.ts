@@ -39,6 +39,6 @@ function termsOf(config: EffectiveBrokerConfig, listenerName: string): ListenerT
     protocol: protocolOf(config.fixed.protocolMap, listenerName),
     principalRules: principalRules(values.text('ssl.principal.mapping.rules')),
     requestMaxBytes: values.number('socket.request.max.bytes'),
-    logInMaxBytes: values.number('sasl.server.max.receive.size'),
+    saslMaxReceiveBytes: values.number('sasl.server.max.receive.size'),
   };
 }

@@ -19,7 +19,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
 
   terms!: ListenerTerms;
 
-  protected override get isLoggingIn(): boolean {
+  protected override get isAuthenticating(): boolean {
     return !this.peer.isAuthenticated;
   }
 
@@ -27,7 +27,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
   override get mayMove(): boolean {
     const { peer, terms } = this;
     if (!this.isServed || (usesTls(terms.protocol) && !this.isSecured)) return false;
-    return peer.isAuthenticated && peer.logIn === undefined && super.mayMove;
+    return peer.isAuthenticated && peer.authentication === undefined && super.mayMove;
   }
 
   /** Takes the client's name from its certificate, unless the client has to log in. */
@@ -36,7 +36,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
     const { principalRules, protocol } = this.terms;
     if (subject === null || usesSasl(protocol)) return;
     const mapped = principalRules.nameOf(subject);
-    if ('refusal' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.refusal}`);
+    if ('error' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.error}`);
     else this.peer.identity = { ...this.peer.identity, principal: userPrincipal(mapped.name) };
   }
 }

@@ -28,7 +28,7 @@ const describing: ReadonlySet<number> = new Set([
  * read the last, requests that describe things wait, and a client that holds more than its share for a while is
  * disconnected. Requests for records and groups continue.
  */
-export class UnreadAnswers {
+export class UnreadResponses {
   private bytes = 0;
   private readonly waiting = new Set<Connection>();
   private readonly holders = new MemoryHolders((connection) =>
@@ -42,7 +42,7 @@ export class UnreadAnswers {
   }
 
   private get areTooMany(): boolean {
-    return this.bytes > limits.unreadAnswerBytes;
+    return this.bytes > limits.unreadResponseBytes;
   }
 
   grew(byBytes: number): void {
@@ -80,7 +80,7 @@ export class UnreadAnswers {
       this.holders.clear();
       return [];
     }
-    this.shareBytes = limits.unreadAnswerBytes / connections.size;
+    this.shareBytes = limits.unreadResponseBytes / connections.size;
     return this.holders.overdue(connections, nowMs);
   }
 }

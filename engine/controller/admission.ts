@@ -52,7 +52,7 @@ export class Admission {
     const { image, authorizer } = this.options;
     if (authorizer === undefined) return { request };
     if (image.committed.offset < this.neededOffset && !authorizer.isSuperUser(identity)) {
-      return { refusal: errorCode.NOT_CONTROLLER };
+      return { errorCode: errorCode.NOT_CONTROLLER };
     }
     const access = authorizer.accessOf(identity);
     const topicName = (id: string): string | undefined => image.written.topicById(id)?.name;

@@ -1,6 +1,6 @@
 import { apiKey, apiRow } from '../protocol/api-table.ts';
 import type { MessageCodec } from '../protocol/types.ts';
-import { type Authorisation, checkedBy, needs, nothing } from '../security/checks/authorisation.ts';
+import { type Authorization, checkedBy, needs, nothing } from '../security/checks/authorisation.ts';
 import type { AnyCheck } from '../security/checks/check.ts';
 import {
   alterCluster,
@@ -30,7 +30,7 @@ type Call = Omit<ApiCall, 'apiKey' | 'check' | 'request' | 'response'>;
 
 interface DecidedApi {
   readonly key: number;
-  readonly authorise: Authorisation;
+  readonly authorize: Authorization;
   load(): Promise<Call>;
 }
 
@@ -58,7 +58,7 @@ const mayAlterConfigs = checkedBy(
 export const decidedApis: readonly DecidedApi[] = [
   {
     key: apiKey.CreateTopics,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkCreateTopics,
       needs('Create', 'Topic', 'unless Create on Cluster is allowed'),
       needs('DescribeConfigs', 'Topic', 'to be told the configuration of the new topic'),
@@ -72,7 +72,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.DeleteTopics,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkDeleteTopics,
       needs('Delete', 'Topic', 'unless Delete on Cluster is allowed'),
       needs('Describe', 'Topic', 'to name topics by id'),
@@ -84,7 +84,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.CreateAcls,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { createAcls, refuseCreateAcls } = await import('./apis/30-create-acls.ts');
       return { decide: createAcls, refuse: refuseCreateAcls, timeoutMs: forEver };
@@ -92,7 +92,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.DeleteAcls,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { deleteAcls, refuseDeleteAcls } = await import('./apis/31-delete-acls.ts');
       return { decide: deleteAcls, refuse: refuseDeleteAcls, timeoutMs: forEver };
@@ -100,7 +100,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AlterConfigs,
-    authorise: mayAlterConfigs,
+    authorize: mayAlterConfigs,
     load: async () => {
       const { alterConfigs } = await import('./apis/33-alter-configs.ts');
       return { decide: alterConfigs, refuse: refuseResources, timeoutMs: forEver };
@@ -108,7 +108,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.CreatePartitions,
-    authorise: checkedBy(checkCreatePartitions, needs('Alter', 'Topic')),
+    authorize: checkedBy(checkCreatePartitions, needs('Alter', 'Topic')),
     load: async () => {
       const { createPartitions, refuseCreatePartitions } = await import('./apis/37-create-partitions.ts');
       return { decide: createPartitions, refuse: refuseCreatePartitions, timeoutMs: ownTimeout };
@@ -116,7 +116,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.CreateDelegationToken,
-    authorise: checkedBy(checkCreateToken, needs('CreateTokens', 'User', 'for another user')),
+    authorize: checkedBy(checkCreateToken, needs('CreateTokens', 'User', 'for another user')),
     load: async () => {
       const { createDelegationToken, refuseCreateToken } = await import('./apis/38-create-delegation-token.ts');
       return { decide: createDelegationToken, refuse: refuseCreateToken, timeoutMs: forEver };
@@ -125,7 +125,7 @@ export const decidedApis: readonly DecidedApi[] = [
   {
     key: apiKey.RenewDelegationToken,
     // Each token lists the users that may change it.
-    authorise: nothing,
+    authorize: nothing,
     load: async () => {
       const { refuseTokenChange, renewDelegationToken } = await import('./apis/39-renew-delegation-token.ts');
       return { decide: renewDelegationToken, refuse: refuseTokenChange, timeoutMs: forEver };
@@ -134,7 +134,7 @@ export const decidedApis: readonly DecidedApi[] = [
   {
     key: apiKey.ExpireDelegationToken,
     // Each token lists the users that may change it.
-    authorise: nothing,
+    authorize: nothing,
     load: async () => {
       const { refuseTokenChange } = await import('./apis/39-renew-delegation-token.ts');
       const { expireDelegationToken } = await import('./apis/40-expire-delegation-token.ts');
@@ -143,7 +143,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.ElectLeaders,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { electLeaders, refuseElectLeaders } = await import('./apis/43-elect-leaders.ts');
       return { decide: electLeaders, refuse: refuseElectLeaders, timeoutMs: ownTimeout };
@@ -151,7 +151,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.IncrementalAlterConfigs,
-    authorise: mayAlterConfigs,
+    authorize: mayAlterConfigs,
     load: async () => {
       const { incrementalAlterConfigs } = await import('./apis/44-incremental-alter-configs.ts');
       return { decide: incrementalAlterConfigs, refuse: refuseResources, timeoutMs: forEver };
@@ -159,7 +159,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AlterPartitionReassignments,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const found = await import('./apis/45-alter-partition-reassignments.ts');
       return { decide: found.alterPartitionReassignments, refuse: found.refuseEachReassignment, timeoutMs: ownTimeout };
@@ -167,7 +167,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.ListPartitionReassignments,
-    authorise: describeCluster,
+    authorize: describeCluster,
     load: async () => {
       const { listPartitionReassignments } = await import('./apis/46-list-partition-reassignments.ts');
       return { decide: listPartitionReassignments, refuse: refuseWhole, timeoutMs: forEver };
@@ -175,7 +175,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AlterUserScramCredentials,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const found = await import('./apis/51-alter-user-scram-credentials.ts');
       return { decide: found.alterUserScramCredentials, refuse: found.refuseScramCredentials, timeoutMs: forEver };
@@ -183,7 +183,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AlterClientQuotas,
-    authorise: onCluster('AlterConfigs'),
+    authorize: onCluster('AlterConfigs'),
     load: async () => {
       const { alterClientQuotas, refuseClientQuotas } = await import('./apis/49-alter-client-quotas.ts');
       return { decide: alterClientQuotas, refuse: refuseClientQuotas, timeoutMs: forEver };
@@ -191,7 +191,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AlterPartition,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { alterPartition } = await import('./apis/56-alter-partition.ts');
       return { decide: alterPartition, refuse: refuseWhole, timeoutMs: forEver };
@@ -199,7 +199,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.UpdateFeatures,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { updateFeatures } = await import('./apis/57-update-features.ts');
       return { decide: updateFeatures, refuse: refuseWhole, timeoutMs: forEver };
@@ -207,7 +207,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.BrokerRegistration,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { registerBroker } = await import('./apis/62-broker-registration.ts');
       return { decide: registerBroker, refuse: refuseWhole, timeoutMs: forEver };
@@ -215,7 +215,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.BrokerHeartbeat,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { brokerHeartbeat } = await import('./apis/63-broker-heartbeat.ts');
       return { decide: brokerHeartbeat, refuse: refuseWhole, timeoutMs: forEver };
@@ -223,7 +223,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.UnregisterBroker,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { decideUnregisterBroker } = await import('./apis/64-unregister-broker.ts');
       return { decide: decideUnregisterBroker, refuse: refuseWhole, timeoutMs: forEver };
@@ -231,7 +231,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AllocateProducerIds,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { allocateProducerIds } = await import('./apis/67-allocate-producer-ids.ts');
       return { decide: allocateProducerIds, refuse: refuseWhole, timeoutMs: forEver };
@@ -239,7 +239,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.ControllerRegistration,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { registerController } = await import('./apis/70-controller-registration.ts');
       return { decide: registerController, refuse: refuseWhole, timeoutMs: forEver };
@@ -247,7 +247,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.AssignReplicasToDirs,
-    authorise: clusterAction,
+    authorize: clusterAction,
     load: async () => {
       const { assignReplicasToDirs } = await import('./apis/73-assign-replicas-to-dirs.ts');
       return { decide: assignReplicasToDirs, refuse: refuseWhole, timeoutMs: forEver };
@@ -255,7 +255,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.UnregisterController,
-    authorise: alterCluster,
+    authorize: alterCluster,
     load: async () => {
       const { unregisterController } = await import('./apis/94-unregister-controller.ts');
       return { decide: unregisterController, refuse: refuseWhole, timeoutMs: forEver };
@@ -276,7 +276,7 @@ export async function loadCall(key: number): Promise<ApiCall | null> {
   const row = apiRow(key);
   if (found === undefined || row === undefined) return null;
   const [call, request, response] = await Promise.all([found.load(), row.loadRequest(), row.loadResponse()]);
-  const complete: ApiCall = { ...call, apiKey: key, check: found.authorise.check, request, response };
+  const complete: ApiCall = { ...call, apiKey: key, check: found.authorize.check, request, response };
   loaded.set(key, complete);
   return complete;
 }

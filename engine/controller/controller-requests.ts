@@ -1,6 +1,6 @@
 import type { Logger } from '../base/logger.ts';
 import { apiKey } from '../protocol/api-table.ts';
-import { encodeAnswer, isTooLong } from '../protocol/encode-answer.ts';
+import { encodeResponse, isTooLong } from '../protocol/encode-answer.ts';
 import { errorCode, errorMessage } from '../protocol/errors.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';
@@ -106,8 +106,8 @@ export class ControllerRequests {
     }
     const checked: AnyChecked =
       from.isOwnBroker === true ? { request } : this.options.admission.run(call.check, version, request, from.identity);
-    if ('refusal' in checked) refuse(checked.refusal, errorMessage(checked.refusal));
-    else if ('answer' in checked) respond(this.encode(call, checked.answer, version, from));
+    if ('errorCode' in checked) refuse(checked.errorCode, errorMessage(checked.errorCode));
+    else if ('response' in checked) respond(this.encode(call, checked.response, version, from));
     else {
       const { complete = (response: never) => response } = checked;
       this.options.decide(call, version, checked.request as never, from, timeoutMs, (response) =>
@@ -119,10 +119,10 @@ export class ControllerRequests {
   /** Null if no answer can be written: text that is not valid UTF-8 grew when it was decoded. */
   private encode(call: ApiCall, response: object, version: number, from: RequestContext): Uint8Array | null {
     const { clientLog, observer } = this.options;
-    if (from.isOwnBroker !== true) observer?.answered(call.apiKey, response);
+    if (from.isOwnBroker !== true) observer?.onResponse(call.apiKey, response);
     const writer = new Writer();
     try {
-      encodeAnswer(call.response, writer, response, version);
+      encodeResponse(call.response, writer, response, version);
     } catch (error) {
       const message = 'an answer of the controller cannot be written';
       if (isTooLong(error)) clientLog.warn({ ...from, version, error: error.message }, message);

@@ -22,10 +22,10 @@ import type { ControllerObserver } from './controller-observer.ts';
 import { ControllerRequests, type RequestContext, type RespondWithBody } from './controller-requests.ts';
 import type { ControllerSettings, Decision, DecisionContext } from './decision.ts';
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
-import { LeaderUpkeep } from './leader-upkeep.ts';
+import { LeaderMaintenance } from './leader-upkeep.ts';
 import { controllerLimits } from './limits.ts';
 import { type BrokerProbes, LostBrokers } from './lost-brokers.ts';
-import { appendRefusal, type ControllerLog, refusalCodes } from './metadata-log.ts';
+import { appendError, type ControllerLog, errorCodes } from './metadata-log.ts';
 import { PartitionChanger } from './partition-changer.ts';
 import { PeriodicTask } from './periodic-task.ts';
 import { WaitingRequests } from './waiting-requests.ts';
@@ -113,13 +113,13 @@ export class Controller {
       notWritten: (error) => this.#notWritten(error),
     });
     const { balanceIntervalMs, uncleanElectionIntervalMs } = settings;
-    const upkeep = (intervalMs: number, leaders: LeaderUpkeep): PeriodicTask =>
+    const maintenance = (intervalMs: number, leaders: LeaderMaintenance): PeriodicTask =>
       new PeriodicTask(intervalMs, (goesOn) => this.#appendChanges((changer) => leaders.run(changer, goesOn)));
-    this.#elections = upkeep(Number.POSITIVE_INFINITY, new LeaderUpkeep('leaderless'));
+    this.#elections = maintenance(Number.POSITIVE_INFINITY, new LeaderMaintenance('leaderless'));
     this.#tasks = [
       this.#elections,
-      upkeep(balanceIntervalMs, new LeaderUpkeep('preferred')),
-      upkeep(uncleanElectionIntervalMs, new LeaderUpkeep('unclean')),
+      maintenance(balanceIntervalMs, new LeaderMaintenance('preferred')),
+      maintenance(uncleanElectionIntervalMs, new LeaderMaintenance('unclean')),
       new PeriodicTask(options.tokens?.checkIntervalMs ?? Number.POSITIVE_INFINITY, () => this.#expireTokens()),
     ];
   }
@@ -272,11 +272,11 @@ export class Controller {
       response = throttleTimeMs === 0 ? decision.response : { ...decision.response, throttleTimeMs };
     } catch (error) {
       // Some batches of the decision may be written already: for the client that is like a lost answer.
-      const refusal = appendRefusal(error);
-      if (refusal === null) {
+      const rejection = appendError(error);
+      if (rejection === null) {
         this.#options.clientLog.error({ ...from, version, error }, 'a decision of the controller could not be written');
         send(null);
-      } else refuse(refusalCodes[refusal]);
+      } else refuse(errorCodes[rejection]);
       return;
     }
     // Refusals wait too, because they may depend on records that are not committed yet.
@@ -310,7 +310,7 @@ export class Controller {
       sessions: this.#sessions,
       random,
       ...(log.kraftVersion === undefined ? {} : { kraftVersion: log.kraftVersion }),
-      kraftUpgradeRefusal: (level) => log.kraftUpgradeRefusal?.(level) ?? null,
+      kraftUpgradeError: (level) => log.kraftUpgradeError?.(level) ?? null,
       isBacklogged: log.isBacklogged,
       nextOffset: log.endOffset(),
       nowMs: clock.monotonicMs(),
@@ -396,8 +396,11 @@ export class Controller {
   }
 
   #notWritten(error: unknown): void {
-    const refusal = appendRefusal(error);
-    if (refusal === null) throw error;
-    this.#options.logger.warn({ refusal }, 'the controller could not write; it tries again at its next tick');
+    const rejection = appendError(error);
+    if (rejection === null) throw error;
+    this.#options.logger.warn(
+      { refusal: rejection },
+      'the controller could not write; it tries again at its next tick',
+    );
   }
 }

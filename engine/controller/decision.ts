@@ -21,7 +21,7 @@ export interface DecisionContext {
   /** Finalized level of kraft.version, which the log keeps; absent if no decision needs it. */
   readonly kraftVersion?: number;
   /** Why kraft.version cannot have this level. Null: it can, or already has it. */
-  readonly kraftUpgradeRefusal?: (level: number) => string | null;
+  readonly kraftUpgradeError?: (level: number) => string | null;
   /** Too many records are not committed yet, so no decision can be written. */
   readonly isBacklogged?: boolean;
   /** Counts changed partitions; absent if nothing limits them. */
@@ -87,7 +87,7 @@ export interface Decision<R> {
   readonly duplicateOf?: BrokerState;
 }
 
-export function answer<R>(response: R): Decision<R> {
+export function respond<R>(response: R): Decision<R> {
   return { records: [], atomic: true, response };
 }
 

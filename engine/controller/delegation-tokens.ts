@@ -24,7 +24,7 @@ export interface TokenSettings {
 const tokensSince = 14;
 
 /** The error code if the cluster or the client cannot have tokens, otherwise null. */
-export function tokenRefusal({ tokens, image, requester, isForwarded }: DecisionContext): number | null {
+export function tokenError({ tokens, image, requester, isForwarded }: DecisionContext): number | null {
   // A broker has refused those of its clients that have not authenticated.
   const isNobody = isForwarded === false && principalText(requester) === principalText(anonymous);
   if (requester.fromToken || isNobody) return errorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
@@ -40,8 +40,8 @@ interface HeldToken {
 /** The token with this HMAC, or an error code if it is not valid or the client may not change it. */
 export function heldToken(context: DecisionContext, hmac: Uint8Array): HeldToken | number {
   const { image, tokens, requester, wallMs } = context;
-  const refusal = tokenRefusal(context);
-  if (refusal !== null || tokens === undefined) return refusal ?? errorCode.DELEGATION_TOKEN_AUTH_DISABLED;
+  const code = tokenError(context);
+  if (code !== null || tokens === undefined) return code ?? errorCode.DELEGATION_TOKEN_AUTH_DISABLED;
   const ids = new Set(Array.from(allTokens(image), ({ tokenId }) => tokenId));
   const id = tokens.index.find(hmac, ids);
   const token =

@@ -59,7 +59,7 @@ function updateKraftVersion(
   if (type !== upgradeType.upgrade) {
     return level === current ? [] : invalid("Can't downgrade the version of this feature.");
   }
-  if (context.kraftUpgradeRefusal?.(level) === 'not-supported-by-all') {
+  if (context.kraftUpgradeError?.(level) === 'not-supported-by-all') {
     return `Invalid upgrade of kraft.version to KRAFT_VERSION_${level} because not all of the voters support it`;
   }
   return [{ apiKey: recordKey.noOp, version: 0, message: {} }];
@@ -123,9 +123,9 @@ function missingDependency(
   proposed: ReadonlyMap<string, number>,
 ): string | null {
   const needs = features.find((row) => row.name === name)?.levels[level]?.needs ?? {};
-  for (const [other, least] of Object.entries(needs)) {
+  for (const [other, min] of Object.entries(needs)) {
     const has = proposed.get(other) ?? context.image.featureLevel(other);
-    if (has < least) return `${name} could not be set to ${level} because it depends on ${other} level ${least}`;
+    if (has < min) return `${name} could not be set to ${level} because it depends on ${other} level ${min}`;
   }
   return null;
 }

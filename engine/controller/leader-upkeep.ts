@@ -11,18 +11,18 @@ const partitionsPerRun = 10_000;
  * `preferred` moves leaderships back to the preferred replicas. `unclean` elects uncleanly where that is allowed and
  * there is no leader. `leaderless` elects where there is no leader.
  */
-type Upkeep = 'preferred' | 'unclean' | 'leaderless';
+type Maintenance = 'preferred' | 'unclean' | 'leaderless';
 
 /** Elections that no single event causes. Goes through all partitions, in many runs. */
-export class LeaderUpkeep {
-  readonly #upkeep: Upkeep;
+export class LeaderMaintenance {
+  readonly #maintenance: Maintenance;
   /** The topics that existed when the first run began. */
   #topics: readonly TopicId[] = [];
   #nextTopic = 0;
   #nextPartition = 0;
 
-  constructor(upkeep: Upkeep) {
-    this.#upkeep = upkeep;
+  constructor(maintenance: Maintenance) {
+    this.#maintenance = maintenance;
   }
 
   /**
@@ -41,7 +41,7 @@ export class LeaderUpkeep {
       const topicId = this.#topics[this.#nextTopic];
       if (image.topicById(topicId) === undefined) continue;
       if (this.#nextPartition === 0 && !this.#mayElect(changer, topicId)) continue;
-      if (this.#upkeep === 'unclean' && !allowsUncleanElection(changer.context, topicId)) continue;
+      if (this.#maintenance === 'unclean' && !allowsUncleanElection(changer.context, topicId)) continue;
       const count = image.partitionCount(topicId);
       for (; this.#nextPartition < count; this.#nextPartition++) {
         if (looks-- === 0 || changer.records.length === electionsPerRun) return true;
@@ -55,14 +55,14 @@ export class LeaderUpkeep {
   /** Whether an election could change anything in the topic; answered without a look at its partitions. */
   #mayElect({ context: { image } }: PartitionChanger, topicId: TopicId): boolean {
     if (image.mayLackLeaders(topicId)) return true;
-    if (this.#upkeep !== 'preferred') return false;
+    if (this.#maintenance !== 'preferred') return false;
     return image.partitionShapes(topicId)?.some(({ replicas }) => replicas.length > 1) ?? true;
   }
 
   #elect(changer: PartitionChanger, topicId: TopicId, index: number): void {
     const { image } = changer.context;
     const leader = image.partitionLeader(topicId, index);
-    if (this.#upkeep === 'preferred') {
+    if (this.#maintenance === 'preferred') {
       const partition = image.partition(topicId, index);
       if (partition !== undefined && mayPrefer(leader, partition))
         changer.change(topicId, index, { election: 'preferred' });

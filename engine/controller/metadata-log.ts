@@ -13,7 +13,7 @@ export interface ControllerLog {
   /** Finalized level of the feature kraft.version. */
   readonly kraftVersion?: number;
   /** Why kraft.version cannot have this level. Null: it can, or already has it. */
-  kraftUpgradeRefusal?(level: number): string | null;
+  kraftUpgradeError?(level: number): string | null;
   /** Sets kraft.version to the level (KIP-853). Throws like `append`. */
   upgradeKraftVersion?(epoch: LeaderEpoch, level: number): void;
   /** Null unless this node leads. */
@@ -25,23 +25,23 @@ export interface ControllerLog {
   /** Too many records are not committed yet, so `append` takes nothing new. */
   readonly isBacklogged: boolean;
   /**
-   * Throws an error whose `reason` is one of `AppendRefusal`; in that case nothing was appended. Records with
+   * Throws an error whose `reason` is one of `AppendRejection`; in that case nothing was appended. Records with
    * `continues` complete an earlier decision, and are not refused because of a backlog.
    */
   append(epoch: LeaderEpoch, records: readonly MetadataRecord[], continues?: boolean): Offset;
 }
 
-export type AppendRefusal = 'not-leader' | 'too-large' | 'backlogged';
+export type AppendRejection = 'not-leader' | 'too-large' | 'backlogged';
 
 /** The reason of a refused append; null for any other error. */
-export function appendRefusal(error: unknown): AppendRefusal | null {
+export function appendError(error: unknown): AppendRejection | null {
   if (!(error instanceof Error) || error.name !== 'MetadataLogError' || !('reason' in error)) return null;
   const { reason } = error;
   return reason === 'not-leader' || reason === 'too-large' || reason === 'backlogged' ? reason : null;
 }
 
 /** Error codes for clients if a decision cannot be written. */
-export const refusalCodes = {
+export const errorCodes = {
   'not-leader': errorCode.NOT_CONTROLLER,
   'too-large': errorCode.POLICY_VIOLATION,
   backlogged: errorCode.REQUEST_TIMED_OUT,

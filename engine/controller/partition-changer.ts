@@ -63,8 +63,8 @@ export class PartitionChanger {
    */
   hasRoom(): boolean {
     const { isBacklogged = false, settings } = this.context;
-    const most = settings.changesPerPart ?? controllerLimits.changesPerPart;
-    this.isPart ||= isBacklogged || this.records.length >= most;
+    const max = settings.changesPerPart ?? controllerLimits.changesPerPart;
+    this.isPart ||= isBacklogged || this.records.length >= max;
     return !this.isPart;
   }
 
@@ -115,15 +115,15 @@ export class PartitionChanger {
 
   /** At most the number of replicas of the topic's first partition. */
   #minInsyncReplicas(topicId: TopicId): number {
-    let least = this.#minInsync.get(topicId);
-    if (least === undefined) {
+    let min = this.#minInsync.get(topicId);
+    if (min === undefined) {
       const { image, settings } = this.context;
       const text = effectiveTopicConfig(this.context, topicId, 'min.insync.replicas');
       const wanted = text === undefined ? settings.minInsyncReplicas : Number(text);
-      least = Math.min(wanted, image.partition(topicId, 0)?.replicas.length ?? wanted);
-      this.#minInsync.set(topicId, least);
+      min = Math.min(wanted, image.partition(topicId, 0)?.replicas.length ?? wanted);
+      this.#minInsync.set(topicId, min);
     }
-    return least;
+    return min;
   }
 }
 

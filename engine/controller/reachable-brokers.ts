@@ -4,9 +4,9 @@ import type { Logger } from '../base/logger.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 
 /** Whether the broker's port accepts connections: false if a connection is refused, null if that cannot be told. */
-export type IsListening = (broker: BrokerState, answered: (isListening: boolean | null) => void) => void;
+export type IsListening = (broker: BrokerState, onResponse: (isListening: boolean | null) => void) => void;
 
-export const cannotTell: IsListening = (_broker, answered) => answered(null);
+export const cannotTell: IsListening = (_broker, onResponse) => onResponse(null);
 
 export interface ReachableBrokersOptions {
   /** This node, which need not be checked. */
@@ -55,10 +55,10 @@ export class ReachableBrokers {
     }
   }
 
-  readonly isListening: IsListening = (broker, answered) => {
+  readonly isListening: IsListening = (broker, onResponse) => {
     const known = this.#known.get(broker.id);
-    if (known?.epoch === broker.epoch && known.isReached) this.#options.isListening(broker, answered);
-    else answered(null);
+    if (known?.epoch === broker.epoch && known.isReached) this.#options.isListening(broker, onResponse);
+    else onResponse(null);
   };
 
   close(): void {

@@ -10,8 +10,8 @@ import { type ApiError, apiError } from './api-error.ts';
 import type { DecisionContext } from './decision.ts';
 
 /** Both leave half of their range to the cluster. */
-const mostLeaderEpoch = 2 ** 30;
-const mostProducerId = 2n ** 62n;
+const maxLeaderEpoch = 2 ** 30;
+const maxProducerId = 2n ** 62n;
 
 /** Null for an ordinary topic. `topicCount`: how many topics the request has. */
 export function restoredTopic(topic: CreatableTopic, topicCount: number): RestoredTopic | ApiError | null {
@@ -23,8 +23,8 @@ export function restoredTopic(topic: CreatableTopic, topicCount: number): Restor
   // The topics of one request are decided on the same image, so two could get one id.
   if (topicCount > 1) return refuse('the request has other topics too');
   if (!topic.configs.some(({ name, value }) => name === restoreKey && value)) return refuse(`it has no ${restoreKey}`);
-  if (leaderEpoch < 0 || leaderEpoch > mostLeaderEpoch) return refuse(`leader epoch ${leaderEpoch} is out of range`);
-  return nextProducerId > mostProducerId ? refuse(`producer id ${nextProducerId} is out of range`) : restored;
+  if (leaderEpoch < 0 || leaderEpoch > maxLeaderEpoch) return refuse(`leader epoch ${leaderEpoch} is out of range`);
+  return nextProducerId > maxProducerId ? refuse(`producer id ${nextProducerId} is out of range`) : restored;
 }
 
 /**

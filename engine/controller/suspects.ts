@@ -18,7 +18,7 @@ export interface SuspectsOptions {
 /** When to try, in milliseconds after the last try: the kernel closes the sockets of a dead process one by one. */
 const pausesMs: readonly number[] = [0, 50, 100, 250, 500];
 /** Refusals in a row that are needed, because a listener that is just being opened again also refuses. */
-export const refusalsNeeded = 2;
+export const errorsNeeded = 2;
 
 /**
  * Brokers that may have died: their connection is gone, or the controller has just become active and has not heard from
@@ -42,7 +42,7 @@ export class Suspects {
     this.#timers.clear();
   }
 
-  #askAgain(broker: BrokerState, sinceMs: number, asked: number, refusals: number): void {
+  #askAgain(broker: BrokerState, sinceMs: number, asked: number, errors: number): void {
     const { clock, isListening, isSilent, gone } = this.#options;
     if (asked === pausesMs.length) {
       this.#timers.delete(broker.id);
@@ -56,8 +56,8 @@ export class Suspects {
       isListening(broker, (isThere) => {
         // The check was ended, or started again, while the answer was on its way.
         if (this.#timers.get(broker.id) !== timer) return;
-        const refused = isThere === false ? refusals + 1 : 0;
-        if (refused < refusalsNeeded) {
+        const refused = isThere === false ? errors + 1 : 0;
+        if (refused < errorsNeeded) {
           this.#askAgain(broker, sinceMs, asked + 1, refused);
           return;
         }

@@ -298,7 +298,7 @@ export class BrokerSide {
       directoryIds: this.directoryIds,
       brokerEpoch: () => this.registration.epoch,
       areAssigned: () => hasDirectoryAssignment(metadata.image.committed.features.get(metadataVersionFeature) ?? 0),
-      send: (key, version, body, answered) => metadata.toController.sendOwn(key, version, body, answered),
+      send: (key, version, body, onResponse) => metadata.toController.sendOwn(key, version, body, onResponse),
     });
     this.assignments = assignments;
     assignments.start();

@@ -14,7 +14,7 @@ interface Window {
    * This node's time at a commit minus the controller's time in it: the difference of the clocks, plus the delay on the
    * way.
    */
-  leastMs: number;
+  minMs: number;
 }
 
 /**
@@ -36,16 +36,16 @@ export class ClockDifference {
   committed(timestampMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     const differenceMs = this.#clock.wallMs() - timestampMs;
-    this.#window ??= { beganMs: nowMs, firstTimestampMs: timestampMs, commits: 0, leastMs: Number.POSITIVE_INFINITY };
+    this.#window ??= { beganMs: nowMs, firstTimestampMs: timestampMs, commits: 0, minMs: Number.POSITIVE_INFINITY };
     const window = this.#window;
     window.commits += 1;
-    window.leastMs = Math.min(window.leastMs, differenceMs);
+    window.minMs = Math.min(window.minMs, differenceMs);
     const elapsedMs = nowMs - window.beganMs;
     if (elapsedMs < windowMs) return;
     this.#window = null;
     // A node that is catching up reads old records faster than they were written.
     const isLive = Math.abs(timestampMs - window.firstTimestampMs - elapsedMs) < elapsedMs / 5;
-    if (isLive && window.commits >= fewestCommits) this.#compare(window.leastMs);
+    if (isLive && window.commits >= fewestCommits) this.#compare(window.minMs);
   }
 
   #compare(differenceMs: number): void {

@@ -10,7 +10,7 @@ import { systemClock } from '../io/clock.ts';
 import { connect } from '../io/net/connect.ts';
 import { changeVotersApi } from '../quorum/network/voter-changes.ts';
 import { RpcClient } from '../rpc/rpc-client.ts';
-import { controllerLogIn } from './controller-log-in.ts';
+import { controllerAuthentication } from './controller-log-in.ts';
 import type { MetadataSide } from './metadata-side.ts';
 import type { NodeOptions } from './node-options.ts';
 import { millraceVersion } from './version.ts';
@@ -19,7 +19,7 @@ import { millraceVersion } from './version.ts';
 export function connectToController(node: NodeOptions, metadata: MetadataSide, logger: Logger): ToController {
   const { config, fatal } = node;
   const { raft, random, controller } = metadata;
-  const logIn = controllerLogIn(config, random, logger);
+  const authentication = controllerAuthentication(config, random, logger);
   const toController = createControllerChannels({
     nodeId: config.nodeId,
     softwareVersion: millraceVersion(),
@@ -49,7 +49,7 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
         clock: systemClock,
         clientId,
         maxResponseBytes: limits.responseBytes,
-        logIn,
+        authentication,
       }),
     failed: (error) => fatal('a request to the controller failed', error),
   });

@@ -66,12 +66,12 @@ export class ConnectionRelay {
 
   private leastBusy(from: number): number {
     const { shards, connectionCounts } = this.options;
-    let least = from;
+    let min = from;
     for (let shard = 0; shard < shards(); shard++) {
-      const hasFewer = ConnectionCounts.of(connectionCounts, shard) < ConnectionCounts.of(connectionCounts, least);
-      if (hasFewer && this.options.isAlive(shard)) least = shard;
+      const hasFewer = ConnectionCounts.of(connectionCounts, shard) < ConnectionCounts.of(connectionCounts, min);
+      if (hasFewer && this.options.isAlive(shard)) min = shard;
     }
-    return least;
+    return min;
   }
 
   /** The shard that a connection should move to; its old shard if the other one has died or filled up meanwhile. */

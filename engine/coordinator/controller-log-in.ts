@@ -4,11 +4,11 @@ import { digests } from '../io/digests.ts';
 import { fetchToken } from '../io/oauth-token.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
-import { nodeLogIn, type RpcLogIn } from '../rpc/rpc-log-in.ts';
+import { nodeAuthentication, type RpcAuthentication } from '../rpc/rpc-log-in.ts';
 
 /** How this node logs in at controllers. */
-export function controllerLogIn(config: BrokerConfig, random: Random, logger: Logger): RpcLogIn {
+export function controllerAuthentication(config: BrokerConfig, random: Random, logger: Logger): RpcAuthentication {
   const effective = resolveBroker(config, noDynamicConfigs);
   const listenerName = config.controllerListenerNames[0] ?? '';
-  return nodeLogIn({ listenerName, config: () => effective, digests, fetchToken, random, logger });
+  return nodeAuthentication({ listenerName, config: () => effective, digests, fetchToken, random, logger });
 }

@@ -47,13 +47,13 @@ export class CoordinatorThread {
   private receive(thread: number, message: ControlMessage): void {
     if (message.type !== 'forward') throw new Error(`the coordinator got a message of type ${message.type}`);
     const asker = this.mesh.link(thread);
-    const answered = (body: Uint8Array | null): void => {
+    const onResponse = (body: Uint8Array | null): void => {
       // The requests of the dead thread's successor have the same numbers.
       if (asker.isDead) return;
       const sent = this.mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body } satisfies ForwardReply);
       if (!sent)
         this.mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body: null } satisfies ForwardReply);
     };
-    this.options.toController.forward(message, answered);
+    this.options.toController.forward(message, onResponse);
   }
 }

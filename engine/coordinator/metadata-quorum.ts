@@ -22,7 +22,7 @@ import { staticVoters } from '../quorum/quorum-voters.ts';
 import { RaftDriver } from '../quorum/raft-driver.ts';
 import { openRaftStorage } from '../quorum/raft-startup.ts';
 import { defaultRaftTimings, type VoterEndpoint } from '../raft/types.ts';
-import { controllerLogIn } from './controller-log-in.ts';
+import { controllerAuthentication } from './controller-log-in.ts';
 import { millraceVersion } from './version.ts';
 
 export interface QuorumEnvironment {
@@ -133,7 +133,7 @@ export async function openQuorum(
     book,
     connect: ({ host, port }, events, connected) =>
       connect({ host, port, events, connected, tls: tls.clientOf(listenerName) }),
-    logIn: controllerLogIn(config, random, logger),
+    authentication: controllerAuthentication(config, random, logger),
     clock,
     logger,
     clientId: `raft-client-${nodeId}`,

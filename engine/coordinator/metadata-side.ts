@@ -63,10 +63,10 @@ export interface MetadataSideOptions {
 }
 
 function askBroker(config: BrokerConfig): IsListening {
-  return ({ endpoints }, answered) => {
+  return ({ endpoints }, onResponse) => {
     const endpoint = interBrokerEndpoint(config, endpoints);
-    if (endpoint === undefined) answered(null);
-    else isListening(endpoint.host, endpoint.port, answered);
+    if (endpoint === undefined) onResponse(null);
+    else isListening(endpoint.host, endpoint.port, onResponse);
   };
 }
 

@@ -79,7 +79,7 @@ export class NodeObserver {
   /** Takes the controller's reports about its work. */
   get ofController(): NonNullable<ConstructorParameters<typeof Controller>[0]['observer']> {
     return {
-      answered: (apiKey, response) => this.metrics.countErrorsIn(apiKey, response),
+      onResponse: (apiKey, response) => this.metrics.countErrorsIn(apiKey, response),
       appended: (endOffset) => this.commitTimes.appended(endOffset),
       committed: (highWatermark) => this.commitTimes.committed(highWatermark),
       resigned: () => this.commitTimes.resigned(),
@@ -109,10 +109,10 @@ export class NodeObserver {
       clusterId,
       version: millraceVersion(),
       shards,
-      mostPartitions: values.number('millrace.metrics.partitions.max'),
+      maxPartitions: values.number('millrace.metrics.partitions.max'),
       measuresLag: values.number('millrace.metrics.lag.offsets.max') > 0,
       lagNames: values.list('millrace.metrics.lag.names'),
-      mostClientSeries: takesClients ? values.number('millrace.metrics.clients.series.max') : null,
+      maxClientSeries: takesClients ? values.number('millrace.metrics.clients.series.max') : null,
       startedAtMs: Math.round(performance.timeOrigin),
       listeners: listenersOf(config),
       threads: [...failures.metrics, this.metricsBuffer],

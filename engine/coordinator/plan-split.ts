@@ -20,7 +20,7 @@ interface Unit {
 /** A part may exceed the wanted cost by this factor. Moving more would only move the hot spot. */
 const tolerance = 1.25;
 /** Less than this part of the work is not worth a handoff. */
-const leastShare = 0.1;
+const minShare = 0.1;
 
 /**
  * Chooses half of a shard's work. Connections and the partitions that they use go together where they form separate
@@ -43,7 +43,7 @@ export function planSplit(
   if (largest !== undefined && costOf(moved) * tolerance < half) {
     for (const unit of divide(largest, Math.min(0.5, missing / costOf(largest)))) moved.push(unit);
   }
-  if (moved.length === 0 || costOf(moved) < 2 * half * leastShare) return undefined;
+  if (moved.length === 0 || costOf(moved) < 2 * half * minShare) return undefined;
   const idsOf = (isSlot: boolean): number[] => moved.filter((unit) => unit.isSlot === isSlot).map(({ id }) => id);
   return { connections: idsOf(false), slots: idsOf(true) };
 }

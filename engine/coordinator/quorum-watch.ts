@@ -15,7 +15,7 @@ export interface QuorumWatchOptions {
   /** The controllers that may become leader, except this node. */
   readonly controllers: () => readonly ControllerPlace[];
   /** Calls back with null if nothing answers there. */
-  readonly isListening: (host: string, port: number, answered: (isListening: boolean | null) => void) => void;
+  readonly isListening: (host: string, port: number, onResponse: (isListening: boolean | null) => void) => void;
 }
 
 const lookIntervalMs = 1000;
@@ -66,27 +66,27 @@ export class QuorumWatch {
 
   #ask(): void {
     const controllers = this.#options.controllers();
-    const answers: string[] = [];
+    const responses: string[] = [];
     let left = controllers.length;
     this.#isAsking = left > 0;
     for (const [index, { nodeId, host, port }] of controllers.entries()) {
       this.#options.isListening(host, port, (isListening) => {
-        answers[index] = `${nodeId < 0 ? '' : `node ${nodeId} at `}${host}:${port} ${answerOf(isListening)}`;
+        responses[index] = `${nodeId < 0 ? '' : `node ${nodeId} at `}${host}:${port} ${responseOf(isListening)}`;
         left -= 1;
-        if (left === 0) this.#say(answers.join(', '));
+        if (left === 0) this.#say(responses.join(', '));
       });
     }
   }
 
-  #say(answers: string): void {
+  #say(responses: string): void {
     this.#isAsking = false;
-    if (this.#isClosed || this.#leaderless === 0 || answers === this.#said) return;
-    this.#said = answers;
-    this.#options.logger.warn({}, `no controller leads yet: waiting until most of them run; ${answers}`);
+    if (this.#isClosed || this.#leaderless === 0 || responses === this.#said) return;
+    this.#said = responses;
+    this.#options.logger.warn({}, `no controller leads yet: waiting until most of them run; ${responses}`);
   }
 }
 
-function answerOf(isListening: boolean | null): string {
+function responseOf(isListening: boolean | null): string {
   if (isListening === null) return 'does not answer';
   return isListening ? 'accepts connections' : 'refuses connections';
 }

@@ -198,6 +198,6 @@ export class ShardScaler {
 
 /** The least busy of the first `count` shards, if it can take all the work of `shard`. */
 function partnerOf(shard: ThreadIndex, loads: readonly number[], count: number): ThreadIndex | undefined {
-  const least = Math.min(...loads.slice(0, count));
-  return least + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(least) : undefined;
+  const min = Math.min(...loads.slice(0, count));
+  return min + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(min) : undefined;
 }

@@ -2,7 +2,7 @@ import type { ShardStats } from '../shard/shard-stats.ts';
 import type { ShardCommand } from '../shard/shard-task.ts';
 
 /** Asks shards what they hold and wait for. */
-export class ShardStatsQuestions {
+export class ShardStatsRequests {
   private readonly send: (shard: number, command: ShardCommand) => void;
   private number = 0;
   private readonly waiting = new Map<number, (stats: ShardStats) => void>();
@@ -21,7 +21,7 @@ export class ShardStatsQuestions {
     return Promise.all(Array.from({ length: shards }, (_, shard) => ofShard(shard)));
   }
 
-  answered(number: number, stats: ShardStats): void {
+  onResponse(number: number, stats: ShardStats): void {
     this.waiting.get(number)?.(stats);
     this.waiting.delete(number);
   }

@@ -20,7 +20,7 @@ import type { NodeOptions } from './node-options.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { ShardPool, type ShardRunner } from './shard-pool.ts';
 import { ShardScaler } from './shard-scaler.ts';
-import { ShardStatsQuestions } from './shard-stats-questions.ts';
+import { ShardStatsRequests } from './shard-stats-questions.ts';
 
 const coordinatorArenaSlabs = 16;
 /** The time between two tries of a restarted shard to listen. */
@@ -64,7 +64,7 @@ export class ShardThreads {
   private readonly memory: ProcessMemory;
   private readonly pool: ShardPool;
   private readonly milestones = new Milestones();
-  private readonly statsQuestions = new ShardStatsQuestions((shard, command) => this.pool.send(shard, command));
+  private readonly statsRequests = new ShardStatsRequests((shard, command) => this.pool.send(shard, command));
   readonly handoffs: Handoffs;
   private readonly scaler: ShardScaler;
   private scalerTimer: NodeJS.Timeout | undefined;
@@ -181,7 +181,7 @@ export class ShardThreads {
 
   /** What each shard holds and waits for. */
   stats(): Promise<ShardStats[]> {
-    return this.statsQuestions.ask(this.options.placement.runningShards);
+    return this.statsRequests.ask(this.options.placement.runningShards);
   }
 
   private sendListen(shard: number): void {
@@ -265,7 +265,7 @@ export class ShardThreads {
         this.listenFailed(shard, report);
         break;
       case 'stats':
-        this.statsQuestions.answered(report.number, report.stats);
+        this.statsRequests.onResponse(report.number, report.stats);
         break;
       case 'closed':
         if (!this.closing.delete(shard)) break;

@@ -1,4 +1,4 @@
-import { upkeepLimits } from '../base/partition-limits.ts';
+import { maintenanceLimits } from '../base/partition-limits.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 
 /** Writes every checkpoint file without the lines of these topics. */
@@ -35,7 +35,7 @@ export class StaleCheckpoints {
       });
       return false;
     }
-    if (this.removed.size > upkeepLimits.removedTopics && !this.isClearing) void this.clear();
+    if (this.removed.size > maintenanceLimits.removedTopics && !this.isClearing) void this.clear();
     return true;
   }
 

@@ -26,7 +26,7 @@ export function describeGroups(context: GroupContext, groupIds: readonly string[
     }
     return describe(group);
   });
-  context.answer(waiter, 'describeGroups', described);
+  context.respond(waiter, 'describeGroups', described);
 }
 
 function describe(group: ClassicGroup): Init<DescribedGroup> {
@@ -73,13 +73,13 @@ export function listGroups(
     const protocolType = group.protocolType ?? '';
     listed.push({ groupId: group.id, protocolType, groupState: group.state, groupType: classicType });
   }
-  context.answer(waiter, 'listGroups', listed);
+  context.respond(waiter, 'listGroups', listed);
 }
 
 /** Deletes groups without members, and all of their offsets. */
 export function deleteGroups(context: GroupContext, groupIds: readonly string[], waiter: Waiter): void {
   const results: Init<DeletableGroupResult>[] = [];
-  const one = countdown(1, () => context.answer(waiter, 'deleteGroups', results));
+  const one = countdown(1, () => context.respond(waiter, 'deleteGroups', results));
   for (const groupId of new Set(groupIds)) {
     const served = context.batched.get(groupId);
     if (served?.isRecorded === true) {
@@ -91,7 +91,7 @@ export function deleteGroups(context: GroupContext, groupIds: readonly string[],
       continue;
     }
     const group = context.groups.get(groupId);
-    const refused = deletionRefusal(group);
+    const refused = deletionError(group);
     if (group === undefined || refused !== 0) {
       results.push({ groupId, errorCode: refused });
       continue;
@@ -105,7 +105,7 @@ export function deleteGroups(context: GroupContext, groupIds: readonly string[],
   one();
 }
 
-function deletionRefusal(group: ClassicGroup | undefined): number {
+function deletionError(group: ClassicGroup | undefined): number {
   if (group === undefined || group.state === 'Dead') return errorCode.GROUP_ID_NOT_FOUND;
   return group.state === 'Empty' ? 0 : errorCode.NON_EMPTY_GROUP;
 }

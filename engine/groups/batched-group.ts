@@ -65,9 +65,9 @@ export abstract class BatchedGroup {
   /** Writes the tombstones of the group. */
   abstract writeDeletion(): void;
   /** The error code for a commit of offsets that is refused; 0 if it is accepted. */
-  abstract commitRefusal(call: OffsetCommitCall): number;
+  abstract commitError(call: OffsetCommitCall): number;
   /** The error code for a client that gets no offsets; 0 if it gets them. */
-  abstract fetchRefusal(request: OffsetFetchRequestGroup): number;
+  abstract fetchError(request: OffsetFetchRequestGroup): number;
 
   /** Whether the group is deleted once it has neither members nor offsets. */
   get mayExpire(): boolean {

@@ -151,7 +151,7 @@ export class ClassicGroup {
   }
 
   /** 0, or why a client that claims to be this member is refused. */
-  refusalOf(memberId: string, instanceId: string | null): number {
+  errorOf(memberId: string, instanceId: string | null): number {
     if (instanceId !== null) {
       const known = this.#staticMembers.get(instanceId);
       if (known === undefined) return errorCode.UNKNOWN_MEMBER_ID;

@@ -11,7 +11,6 @@ import type { GroupMetadataRecord } from './group-records.ts';
 import { type Joining, updateMember } from './joining.ts';
 import {
   addPendingJoin,
-  answerJoin,
   completeJoinWhenAllJoined,
   generationOf,
   joinTimeEnded,
@@ -21,6 +20,7 @@ import {
   rebalanceOrCompleteJoin,
   refuseJoin,
   removePendingJoin,
+  respondToJoin,
   syncTimeEnded,
 } from './rebalance.ts';
 import { replaceStaticMember } from './static-members.ts';
@@ -146,7 +146,7 @@ export function recordOfNew({ now }: GroupContext, groupId: string): GroupMetada
 /** Refuses all waiting joins and cancels the group's timers. */
 export function refuseAll(context: GroupContext, group: ClassicGroup, code: number): void {
   for (const member of group.members.values()) {
-    answerJoin(context, group, member, { memberId: member.id, errorCode: code, protocolName: null });
+    respondToJoin(context, group, member, { memberId: member.id, errorCode: code, protocolName: null });
     context.deadlines.cancel(member.session);
   }
   for (const deadline of group.pendingJoins.values()) context.deadlines.cancel(deadline);
@@ -206,7 +206,7 @@ function joinAgain(context: GroupContext, group: ClassicGroup, joining: Joining)
     addMember(context, group, memberId, joining);
     return;
   }
-  const refused = group.refusalOf(memberId, instanceId);
+  const refused = group.errorOf(memberId, instanceId);
   if (refused !== 0) {
     refuseJoin(context, waiter, refused, memberId);
     return;
@@ -215,7 +215,7 @@ function joinAgain(context: GroupContext, group: ClassicGroup, joining: Joining)
   const isUnchanged = member.hasSameProtocols(protocols);
   // A leader that joins again with the same data wants a rebalance, because topics may have changed.
   const isSettled = group.state === 'CompletingRebalance' || (group.state === 'Stable' && group.leaderId !== memberId);
-  if (isUnchanged && isSettled) context.answer(waiter, 'joinGroup', generationOf(group, memberId));
+  if (isUnchanged && isSettled) context.respond(waiter, 'joinGroup', generationOf(group, memberId));
   else {
     updateMember(context, group, member, joining);
     rebalanceOrCompleteJoin(context, group, { reason: rejoinReason(group, member, isUnchanged) });

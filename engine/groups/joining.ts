@@ -3,7 +3,7 @@ import { errorCode } from '../protocol/errors.ts';
 import type { GroupCaller } from '../protocol/group-calls.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';
-import { answerJoin } from './rebalance.ts';
+import { respondToJoin } from './rebalance.ts';
 import type { GroupContext } from './types.ts';
 
 /** A JoinGroup request in the form that the rest of the machine uses. */
@@ -30,7 +30,7 @@ export function updateMember(
 ): void {
   if (member.joining !== null) {
     const before = { memberId: member.id, errorCode: errorCode.REBALANCE_IN_PROGRESS, protocolName: null };
-    answerJoin(context, group, member, before);
+    respondToJoin(context, group, member, before);
   }
   group.setProtocols(member, joining.protocols);
   member.rebalanceTimeoutMs = joining.rebalanceTimeoutMs;

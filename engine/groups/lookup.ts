@@ -1,6 +1,6 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup, BatchedType } from './batched-group.ts';
-import { type Refusal, refusal } from './consumer/refusal.ts';
+import { errorOf, type Rejection } from './consumer/refusal.ts';
 import { hasRoomForGroup } from './join.ts';
 import type { GroupContext } from './types.ts';
 
@@ -12,14 +12,14 @@ export function groupOfType<G extends BatchedGroup>(context: GroupContext, type:
 }
 
 /** Why there is no group of this type. */
-export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Refusal {
+export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Rejection {
   const served = batched.get(id);
   const isOther = groups.has(id) || (served?.isRecorded === true && served.type !== type);
-  return isOther ? ofOtherType(type, id) : refusal(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
+  return isOther ? ofOtherType(type, id) : errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
 }
 
-export function ofOtherType(type: BatchedType | 'classic', id: string): Refusal {
-  return refusal(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
+export function ofOtherType(type: BatchedType | 'classic', id: string): Rejection {
+  return errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
 }
 
 /**
@@ -32,15 +32,15 @@ export function serveGroup<G extends BatchedGroup>(
   id: string,
   mayCreate: boolean,
   create: () => G,
-): G | Refusal {
+): G | Rejection {
   if (context.batched.has(id)) return groupOfType<G>(context, type, id) ?? ofOtherType(type, id);
   const classic = context.groups.get(id);
   if (!mayCreate) {
     if (classic !== undefined) return ofOtherType(type, id);
-    return refusal(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
+    return errorOf(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
   }
   if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {
-    return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot take another group now.');
+    return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot take another group now.');
   }
   const served = create();
   context.batched.set(id, served);

@@ -27,7 +27,7 @@ import { groupOfType } from './lookup.ts';
 import { heartbeat, leaveGroup, syncGroup } from './membership.ts';
 import { offsetCommit, offsetDelete, offsetFetch } from './offset-calls.ts';
 import { OffsetStore } from './offset-store.ts';
-import { answerSyncs, keepSession, prepareRebalance } from './rebalance.ts';
+import { keepSession, prepareRebalance, respondToSyncs } from './rebalance.ts';
 import { Rebalances } from './rebalances.ts';
 import { giveUp, replay, restoreGroup } from './replay.ts';
 import type {
@@ -246,7 +246,7 @@ export class GroupMachine
       case 'deleteGroups':
         return deleteGroups(this, call.groupIds, waiter);
       case 'describeRebalances':
-        return this.answer(waiter, 'describeRebalances', this.rebalances.of(call.groupId));
+        return this.respond(waiter, 'describeRebalances', this.rebalances.of(call.groupId));
       default:
         return this.#callKind(call, waiter);
     }
@@ -315,7 +315,7 @@ export class GroupMachine
     this.isServing = false;
     for (const group of this.groups.values()) {
       refuseAll(this, group, errorCode.NOT_COORDINATOR);
-      answerSyncs(this, group, errorCode.NOT_COORDINATOR);
+      respondToSyncs(this, group, errorCode.NOT_COORDINATOR);
     }
     const pending = [...this.#pending.values()];
     this.#pending.clear();
@@ -323,7 +323,7 @@ export class GroupMachine
     for (const each of pending) conclude(each, errorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
-  answer<A extends GroupApi>(waiter: Waiter, _api: A, reply: GroupReplies[A]): void {
+  respond<A extends GroupApi>(waiter: Waiter, _api: A, reply: GroupReplies[A]): void {
     this.#effects.push({ kind: 'answer', waiter, reply });
   }
 

@@ -9,18 +9,18 @@ import type { SyncGroupRequest } from '../protocol/generated/sync-group-request.
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import {
-  answerSync,
-  answerSyncs,
   keepSession,
   putOut,
   rebalanceOrCompleteJoin,
   removePendingJoin,
+  respondToSync,
+  respondToSyncs,
 } from './rebalance.ts';
 import { type Cause, secondsText } from './rebalances.ts';
 import type { AppendOutcome, GroupContext } from './types.ts';
 
 export function heartbeat(context: GroupContext, request: HeartbeatRequest, waiter: Waiter): void {
-  context.answer(waiter, 'heartbeat', { errorCode: heartbeatCode(context, request) });
+  context.respond(waiter, 'heartbeat', { errorCode: heartbeatCode(context, request) });
 }
 
 function heartbeatCode(context: GroupContext, request: HeartbeatRequest): number {
@@ -29,7 +29,7 @@ function heartbeatCode(context: GroupContext, request: HeartbeatRequest): number
   const group = context.groups.get(groupId);
   if (group === undefined) return errorCode.UNKNOWN_MEMBER_ID;
   if (group.state === 'Dead') return errorCode.COORDINATOR_NOT_AVAILABLE;
-  const refused = group.refusalOf(memberId, groupInstanceId);
+  const refused = group.errorOf(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   if (generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   keepSession(context, group.member(memberId));
@@ -38,28 +38,28 @@ function heartbeatCode(context: GroupContext, request: HeartbeatRequest): number
 
 export function syncGroup(context: GroupContext, request: SyncGroupRequest, waiter: Waiter) {
   const { groupId, memberId } = request;
-  const refuse = (code: number): void => context.answer(waiter, 'syncGroup', { errorCode: code });
+  const refuse = (code: number): void => context.respond(waiter, 'syncGroup', { errorCode: code });
   if (groupId === '') return refuse(errorCode.INVALID_GROUP_ID);
   const group = context.groups.get(groupId);
   if (group === undefined) return refuse(errorCode.UNKNOWN_MEMBER_ID);
-  const refused = syncRefusal(group, request);
+  const refused = syncError(group, request);
   if (refused !== 0) return refuse(refused);
   // The next coordinator may lack this assignment, and give the same generation another one.
   if (group.state === 'Stable' && context.groupsInTail.has(groupId)) return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const member = group.member(memberId);
-  if (member.syncing !== null) answerSync(context, group, member, errorCode.REBALANCE_IN_PROGRESS);
+  if (member.syncing !== null) respondToSync(context, group, member, errorCode.REBALANCE_IN_PROGRESS);
   member.syncing = waiter;
   group.pendingSyncs.delete(memberId);
   if (group.pendingSyncs.size === 0) context.deadlines.cancel(group.syncEnd);
   if (group.state === 'Stable') {
     keepSession(context, member);
-    answerSync(context, group, member, 0);
+    respondToSync(context, group, member, 0);
   } else if (group.leaderId === memberId) recordAssignments(context, group, request);
 }
 
-function syncRefusal(group: ClassicGroup, request: SyncGroupRequest): number {
+function syncError(group: ClassicGroup, request: SyncGroupRequest): number {
   if (group.state === 'Dead') return errorCode.COORDINATOR_NOT_AVAILABLE;
-  const refused = group.refusalOf(request.memberId, request.groupInstanceId);
+  const refused = group.errorOf(request.memberId, request.groupInstanceId);
   if (refused !== 0) return refused;
   if (request.generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   const { protocolType, protocolName } = request;
@@ -91,14 +91,14 @@ function recordAssignments(context: GroupContext, group: ClassicGroup, request: 
   }
   const outcome: AppendOutcome = {
     committed: () => {
-      if (group.state === 'Stable' && group.generationId === generationId) answerSyncs(context, group, 0);
+      if (group.state === 'Stable' && group.generationId === generationId) respondToSyncs(context, group, 0);
     },
     failed: (code) => {
       if (group.state !== 'CompletingRebalance' || group.generationId !== generationId) return;
-      const answer = appendErrorOf(code);
+      const response = appendErrorOf(code);
       for (const member of group.members.values()) group.setAssignment(member, emptyBytes);
-      answerSyncs(context, group, answer);
-      rebalanceOrCompleteJoin(context, group, { reason: `its assignments could not be recorded (${answer})` });
+      respondToSyncs(context, group, response);
+      rebalanceOrCompleteJoin(context, group, { reason: `its assignments could not be recorded (${response})` });
     },
   };
   if (moreBytes > 0 && context.usage.bytes + moreBytes > groupLimits.memberBytesPerPartition) {
@@ -108,12 +108,12 @@ function recordAssignments(context: GroupContext, group: ClassicGroup, request: 
 
 export function leaveGroup(context: GroupContext, request: LeaveGroupRequest, waiter: Waiter) {
   const { groupId, members } = request;
-  const refuse = (code: number): void => context.answer(waiter, 'leaveGroup', { errorCode: code });
+  const refuse = (code: number): void => context.respond(waiter, 'leaveGroup', { errorCode: code });
   if (groupId === '') return refuse(errorCode.INVALID_GROUP_ID);
   const group = context.groups.get(groupId);
   if (group === undefined) {
     const unknown = members.map((member) => responseOf(member, errorCode.UNKNOWN_MEMBER_ID));
-    return context.answer(waiter, 'leaveGroup', { members: unknown });
+    return context.respond(waiter, 'leaveGroup', { members: unknown });
   }
   if (group.state === 'Dead') return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const causes: Cause[] = [];
@@ -125,7 +125,7 @@ export function leaveGroup(context: GroupContext, request: LeaveGroupRequest, wa
   });
   if (causes.length > 0 && group.state !== 'Empty') rebalanceOrCompleteJoin(context, group, together(causes));
   // If the last member left, the answer waits until that is recorded.
-  context.whenDecided(() => context.answer(waiter, 'leaveGroup', { members: responses }));
+  context.whenDecided(() => context.respond(waiter, 'leaveGroup', { members: responses }));
 }
 
 function responseOf({ memberId, groupInstanceId }: MemberIdentity, code: number): Init<MemberResponse> {
@@ -144,7 +144,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
     removePendingJoin(context, group, memberId);
     return 0;
   }
-  const refused = group.refusalOf(memberId, groupInstanceId);
+  const refused = group.errorOf(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   putOut(context, group, group.member(memberId));
   return 0;

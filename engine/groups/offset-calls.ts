@@ -32,9 +32,9 @@ export function offsetCommit(context: GroupContext, call: OffsetCommitCall, wait
   const { groupId, memberId } = request;
   const served = context.batched.get(groupId);
   const group = served === undefined ? context.groups.get(groupId) : undefined;
-  const refused = served === undefined ? commitRefusal(context, group, call) : served.commitRefusal(call);
+  const refused = served === undefined ? commitError(context, group, call) : served.commitError(call);
   if (refused !== 0) {
-    context.answer(waiter, 'offsetCommit', { topics: everywhere(request, refused) });
+    context.respond(waiter, 'offsetCommit', { topics: everywhere(request, refused) });
     return;
   }
   const member = memberId === '' ? undefined : group?.members.get(memberId);
@@ -56,16 +56,16 @@ export function offsetCommit(context: GroupContext, call: OffsetCommitCall, wait
     return { name, topicId, partitions };
   });
   if (records.length === 0) {
-    context.answer(waiter, 'offsetCommit', { topics });
+    context.respond(waiter, 'offsetCommit', { topics });
     return;
   }
   const outcome = {
     committed: (): void => {
       context.count('committedOffsets', records.length);
-      context.answer(waiter, 'offsetCommit', { topics });
+      context.respond(waiter, 'offsetCommit', { topics });
     },
     failed: (code: number): void => {
-      context.answer(waiter, 'offsetCommit', { topics: everywhere(request, appendErrorOf(code)) });
+      context.respond(waiter, 'offsetCommit', { topics: everywhere(request, appendErrorOf(code)) });
     },
   };
   context.append(records, outcome, producer);
@@ -100,7 +100,7 @@ function everywhere(request: OffsetCommitRequest, code: number): Init<OffsetComm
  * A client that commits without a generation only stores offsets. That creates a simple group, and also works for
  * groups without members. Old transactional producers name no generation, and commit for groups with members too.
  */
-function commitRefusal(
+function commitError(
   context: GroupContext,
   group: ClassicGroup | undefined,
   { request, version, producer }: OffsetCommitCall,
@@ -119,7 +119,7 @@ function commitRefusal(
   if (generationId < 0 && memberId === '' && groupInstanceId === null) {
     return isTransactional ? 0 : errorCode.UNKNOWN_MEMBER_ID;
   }
-  const refused = group.refusalOf(memberId, groupInstanceId);
+  const refused = group.errorOf(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   if (generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   return !isTransactional && group.state === 'CompletingRebalance' ? errorCode.REBALANCE_IN_PROGRESS : 0;
@@ -141,7 +141,7 @@ export function offsetFetch(context: GroupContext, call: OffsetFetchCall, waiter
     if (code === 0) tellOffsets(context, call, waiter);
     else {
       const refused = requests.map(({ groupId }) => ({ groupId, errorCode: errorCode.NOT_COORDINATOR }));
-      context.answer(waiter, 'offsetFetch', refused);
+      context.respond(waiter, 'offsetFetch', refused);
     }
   });
 }
@@ -153,15 +153,15 @@ function tellOffsets(
   waiter: Waiter,
 ): void {
   const told = new ToldOffsets(repeatedBytes);
-  const answers = requests.map((request): Init<OffsetFetchResponseGroup> => {
+  const responses = requests.map((request): Init<OffsetFetchResponseGroup> => {
     const { groupId } = request;
     const served = context.batched.get(groupId);
-    const refused = served === undefined ? 0 : served.fetchRefusal(request);
+    const refused = served === undefined ? 0 : served.fetchError(request);
     if (refused !== 0) return { groupId, errorCode: refused };
     const topics = told.isTooMuch ? [] : offsetsOf(context, request, requireStable, told);
     return told.isTooMuch ? { groupId, errorCode: errorCode.INVALID_REQUEST } : { groupId, topics };
   });
-  context.answer(waiter, 'offsetFetch', answers);
+  context.respond(waiter, 'offsetFetch', responses);
 }
 
 /** Collects the offsets of an answer. */
@@ -231,9 +231,9 @@ export function offsetDelete(context: GroupContext, request: OffsetDeleteRequest
   const classic = context.groups.get(groupId);
   const group = served?.group ?? classic;
   const refused =
-    served === undefined ? deletionRefusal(classic, groupId) : served.hasOffsets ? 0 : errorCode.GROUP_ID_NOT_FOUND;
+    served === undefined ? deletionError(classic, groupId) : served.hasOffsets ? 0 : errorCode.GROUP_ID_NOT_FOUND;
   if (group === undefined || refused !== 0) {
-    context.answer(waiter, 'offsetDelete', { errorCode: refused });
+    context.respond(waiter, 'offsetDelete', { errorCode: refused });
     return;
   }
   const records: GroupRecord[] = [];
@@ -251,13 +251,13 @@ export function offsetDelete(context: GroupContext, request: OffsetDeleteRequest
   appendInBatches(context, records, {
     committed: () => {
       context.count('deletedOffsets', records.length);
-      context.answer(waiter, 'offsetDelete', { topics });
+      context.respond(waiter, 'offsetDelete', { topics });
     },
-    failed: (code) => context.answer(waiter, 'offsetDelete', { errorCode: appendErrorOf(code) }),
+    failed: (code) => context.respond(waiter, 'offsetDelete', { errorCode: appendErrorOf(code) }),
   });
 }
 
-function deletionRefusal(group: ClassicGroup | undefined, groupId: string): number {
+function deletionError(group: ClassicGroup | undefined, groupId: string): number {
   if (groupId === '') return errorCode.INVALID_GROUP_ID;
   if (group === undefined || group.state === 'Dead') return errorCode.GROUP_ID_NOT_FOUND;
   if (group.state !== 'Empty' && !group.usesConsumerProtocol) return errorCode.NON_EMPTY_GROUP;

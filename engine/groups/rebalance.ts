@@ -33,7 +33,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup, cau
   const { reason } = cause;
   if (group.state === 'CompletingRebalance') {
     for (const member of group.members.values()) group.setAssignment(member, emptyBytes);
-    answerSyncs(context, group, errorCode.REBALANCE_IN_PROGRESS);
+    respondToSyncs(context, group, errorCode.REBALANCE_IN_PROGRESS);
   }
   deadlines.cancel(group.syncEnd);
   const isInitial = group.state === 'Empty';
@@ -98,7 +98,7 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
   }
   for (const member of late) forget(context, group, member);
   if (group.members.size > 0 && !group.electJoinedLeader()) {
-    const delayMs = Math.max(group.rebalanceTimeoutMs, groupLimits.leastRebalanceMs);
+    const delayMs = Math.max(group.rebalanceTimeoutMs, groupLimits.minRebalanceMs);
     deadlines.set(group.joinEnd, now.monotonicMs + delayMs);
     return;
   }
@@ -111,7 +111,7 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
   }
   logger.info({ group: group.id, generation: generationId, members: group.members.size }, 'a group has a generation');
   for (const member of group.members.values()) {
-    answerJoin(context, group, member, generationOf(group, member.id));
+    respondToJoin(context, group, member, generationOf(group, member.id));
     keepSession(context, member);
     member.isNew = false;
     group.pendingSyncs.add(member.id);
@@ -160,10 +160,10 @@ export function generationOf(group: ClassicGroup, memberId: string): Init<JoinGr
 }
 
 export function refuseJoin(context: GroupContext, waiter: Waiter, code: number, memberId: string): void {
-  context.answer(waiter, 'joinGroup', { memberId, errorCode: code, protocolName: null });
+  context.respond(waiter, 'joinGroup', { memberId, errorCode: code, protocolName: null });
 }
 
-export function answerJoin(
+export function respondToJoin(
   context: GroupContext,
   group: ClassicGroup,
   member: ClassicMember,
@@ -172,23 +172,28 @@ export function answerJoin(
   const { joining } = member;
   if (joining === null) return;
   group.setJoining(member, null);
-  context.answer(joining, 'joinGroup', reply);
+  context.respond(joining, 'joinGroup', reply);
 }
 
 /** Answers all members that wait for an assignment. Their sessions start again, because none ran while they waited. */
-export function answerSyncs(context: GroupContext, group: ClassicGroup, code: number): void {
+export function respondToSyncs(context: GroupContext, group: ClassicGroup, code: number): void {
   for (const member of group.members.values()) {
-    if (answerSync(context, group, member, code)) keepSession(context, member);
+    if (respondToSync(context, group, member, code)) keepSession(context, member);
   }
 }
 
-export function answerSync(context: GroupContext, group: ClassicGroup, member: ClassicMember, code: number): boolean {
+export function respondToSync(
+  context: GroupContext,
+  group: ClassicGroup,
+  member: ClassicMember,
+  code: number,
+): boolean {
   const { syncing, assignment } = member;
   if (syncing === null) return false;
   member.syncing = null;
   const { protocolType, protocolName } = group;
   const told = code === 0 ? { protocolType, protocolName, assignment } : {};
-  context.answer(syncing, 'syncGroup', { errorCode: code, ...told });
+  context.respond(syncing, 'syncGroup', { errorCode: code, ...told });
   return true;
 }
 
@@ -239,7 +244,7 @@ function sessionEnded(context: GroupContext, group: ClassicGroup, member: Classi
 
 /** Removes a member from its group. Requests that still wait in its name are refused. */
 export function putOut(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
-  answerJoin(context, group, member, {
+  respondToJoin(context, group, member, {
     memberId: '',
     errorCode: errorCode.UNKNOWN_MEMBER_ID,
     protocolName: null,
@@ -248,7 +253,7 @@ export function putOut(context: GroupContext, group: ClassicGroup, member: Class
 }
 
 function forget(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
-  answerSync(context, group, member, errorCode.UNKNOWN_MEMBER_ID);
+  respondToSync(context, group, member, errorCode.UNKNOWN_MEMBER_ID);
   context.deadlines.cancel(member.session);
   group.remove(member.id);
 }

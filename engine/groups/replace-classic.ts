@@ -1,13 +1,13 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup } from './batched-group.ts';
-import type { Refusal } from './consumer/refusal.ts';
+import type { Rejection } from './consumer/refusal.ts';
 import { refuseAll } from './join.ts';
 import { ofOtherType } from './lookup.ts';
 import { keepSession, prepareRebalance } from './rebalance.ts';
 import type { GroupContext } from './types.ts';
 
 /** A new group takes the place of a classic one without members, and keeps its offsets. Null if that is possible. */
-export function replaceEmptyClassic(context: GroupContext, served: BatchedGroup): Refusal | null {
+export function replaceEmptyClassic(context: GroupContext, served: BatchedGroup): Rejection | null {
   const classic = context.groups.get(served.group.id);
   if (served.isRecorded || served.replaces !== null || classic === undefined) return null;
   if (classic.state !== 'Empty') return ofOtherType(served.type, classic.id);

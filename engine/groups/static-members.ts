@@ -6,14 +6,14 @@ import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './classic-member.ts';
 import { type Joining, updateMember } from './joining.ts';
 import {
-  answerJoin,
-  answerSync,
   completeJoinWhenAllJoined,
   generationOf,
   keepSession,
   makeMember,
   prepareRebalance,
   rebalanceOrCompleteJoin,
+  respondToJoin,
+  respondToSync,
 } from './rebalance.ts';
 import type { Cause } from './rebalances.ts';
 import type { GroupContext } from './types.ts';
@@ -60,8 +60,8 @@ function takePlace(group: ClassicGroup, replaced: ClassicMember, member: Classic
 
 function fence(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   const reply = { memberId: member.id, errorCode: errorCode.FENCED_INSTANCE_ID, protocolName: null };
-  answerJoin(context, group, member, reply);
-  answerSync(context, group, member, errorCode.FENCED_INSTANCE_ID);
+  respondToJoin(context, group, member, reply);
+  respondToSync(context, group, member, errorCode.FENCED_INSTANCE_ID);
   context.deadlines.cancel(member.session);
 }
 
@@ -81,11 +81,11 @@ function recordReplacement(
   context.append([{ kind: 'group', groupId: group.id, value }], {
     committed: () => {
       if (!isStill()) return;
-      answerJoin(context, group, member, replacementReply(group, member, joining.caller.version, leaderBefore));
+      respondToJoin(context, group, member, replacementReply(group, member, joining.caller.version, leaderBefore));
     },
     failed: (code) => {
       if (!isStill()) return;
-      answerJoin(context, group, member, {
+      respondToJoin(context, group, member, {
         memberId: '',
         generationId: group.generationId,
         protocolType: group.protocolType,

@@ -28,7 +28,7 @@ export function* batchesOf(records: readonly GroupRecord[]): IterableIterator<re
   let from = 0;
   let bytes = 0;
   for (const [index, record] of records.entries()) {
-    const recordBytes = mostBytesOf(record);
+    const recordBytes = maxBytesOf(record);
     if (index > from && bytes + recordBytes > groupLimits.tombstoneBytesPerBatch) {
       yield records.slice(from, index);
       from = index;
@@ -40,7 +40,7 @@ export function* batchesOf(records: readonly GroupRecord[]): IterableIterator<re
 }
 
 /** A tombstone is only a key: its texts, with at most three bytes for each UTF-16 unit, and some numbers. */
-function mostBytesOf(record: GroupRecord): number {
+function maxBytesOf(record: GroupRecord): number {
   const topicLength = record.kind === 'offset' ? record.topic.length : 0;
   return 3 * (record.groupId.length + topicLength) + 30;
 }

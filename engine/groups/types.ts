@@ -157,7 +157,7 @@ export interface GroupContext extends GroupMachineOptions {
   readonly now: Moment;
   /** The partition was read to its end, so groups also have state that is not recorded. */
   readonly isServing: boolean;
-  answer<A extends GroupApi>(waiter: Waiter, api: A, reply: GroupReplies[A]): void;
+  respond<A extends GroupApi>(waiter: Waiter, api: A, reply: GroupReplies[A]): void;
   append(records: readonly GroupRecord[], outcome: AppendOutcome, producer?: MachineProducer): void;
   send(message: GroupMessage): void;
   /**

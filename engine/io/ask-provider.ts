@@ -1,13 +1,13 @@
 /** Keys and tokens are short, so longer answers are refused. */
-const mostBytes = 1024 * 1024;
+const maxBytes = 1024 * 1024;
 
-export interface ProviderAnswer {
+export interface ProviderResponse {
   readonly status: number;
   readonly text: string;
 }
 
 /** Sends a request to an OAuth provider. Throws an Error that names the cause. */
-export async function askProvider(url: string, options: RequestInit): Promise<ProviderAnswer> {
+export async function askProvider(url: string, options: RequestInit): Promise<ProviderResponse> {
   const response = await fetch(url, options).catch((error: Error & { cause?: NodeJS.ErrnoException }) => {
     // The error itself only says that the request failed.
     const { cause } = error;
@@ -17,7 +17,7 @@ export async function askProvider(url: string, options: RequestInit): Promise<Pr
   let bytes = 0;
   for await (const part of response.body ?? []) {
     bytes += part.length;
-    if (bytes > mostBytes) throw new Error(`the answer has more than ${mostBytes} bytes`);
+    if (bytes > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
     parts.push(part);
   }
   return { status: response.status, text: Buffer.concat(parts).toString() };

@@ -5,7 +5,7 @@ const lookMs = 500;
 /** The thread is idle if it worked for less than this part of the time between two looks. */
 const idleShare = 0.05;
 /** After so many looks there has been so much other work that the rest of the start no longer matters. */
-const mostLooks = 60;
+const maxLooks = 60;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
@@ -23,7 +23,7 @@ export function collectWhenIdle(): void {
     last = now;
     looks += 1;
     if (utilization <= idleShare) collector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-    if (utilization <= idleShare || looks === mostLooks) clearInterval(timer);
+    if (utilization <= idleShare || looks === maxLooks) clearInterval(timer);
   }, lookMs);
   timer.unref();
 }

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { type OauthValues, urlRefusal } from '../security/sasl/oauth-settings.ts';
+import { type OauthValues, urlError } from '../security/sasl/oauth-settings.ts';
 import { askProvider } from './ask-provider.ts';
 
 const urlKey = 'sasl.oauthbearer.token.endpoint.url';
@@ -30,7 +30,7 @@ interface KeptToken {
  * reach.
  */
 const kept = new Map<string, KeptToken>();
-const mostKept = 100;
+const maxKept = 100;
 /** The share of a token's life after which a new one is requested. */
 const renewalShare = 0.8;
 const requested = new Map<string, Promise<string>>();
@@ -48,8 +48,8 @@ export async function fetchToken(
 ): Promise<string> {
   const url = values.textOrNull(urlKey);
   if (url === null) throw new Error(`OAUTHBEARER needs ${urlKey}`);
-  const refusal = urlRefusal(urlKey, url, values);
-  if (refusal !== null) throw new Error(refusal);
+  const error = urlError(urlKey, url, values);
+  if (error !== null) throw new Error(error);
   if (url.startsWith('file:')) return (await readFile(new URL(url), 'utf8')).trim();
   const id = values.textOrNull('sasl.oauthbearer.client.credentials.client.id') ?? options.get('clientId');
   const secret = values.textOrNull('sasl.oauthbearer.client.credentials.client.secret') ?? options.get('clientSecret');
@@ -73,7 +73,7 @@ function renew(key: string, request: TokenRequest): Promise<string> {
   if (underWay !== undefined) return underWay;
   const made = requestToken(request)
     .then(({ token, lifeMs }) => {
-      if (kept.size >= mostKept) kept.clear();
+      if (kept.size >= maxKept) kept.clear();
       const nowMs = performance.now();
       if (lifeMs === undefined) kept.delete(key);
       else kept.set(key, { token, renewAtMs: nowMs + lifeMs * renewalShare, endsAtMs: nowMs + lifeMs });
@@ -97,9 +97,9 @@ async function requestToken({ url, id, secret, scope }: TokenRequest): Promise<I
   return tokenIn(text, url);
 }
 
-function tokenIn(answer: string, url: string): IssuedToken {
+function tokenIn(response: string, url: string): IssuedToken {
   try {
-    const { access_token: token, expires_in: seconds } = JSON.parse(answer) as Record<string, unknown>;
+    const { access_token: token, expires_in: seconds } = JSON.parse(response) as Record<string, unknown>;
     if (typeof token === 'string') return { token, lifeMs: Number(seconds) > 0 ? Number(seconds) * 1000 : undefined };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;

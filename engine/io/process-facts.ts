@@ -10,7 +10,7 @@ export function processNumbers(startedAtMs: number): ProcessFacts {
     cpuSeconds: (user + system) / 1e6,
     residentBytes: process.memoryUsage.rss(),
     openFiles: openFileCount(),
-    mostOpenFiles: openFileLimit(),
+    maxOpenFiles: openFileLimit(),
     startedAtSeconds: startedAtMs / 1000,
     io: ioCounters(),
   };

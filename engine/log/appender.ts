@@ -15,7 +15,7 @@ import type { LogState } from './log-state.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
 import { beginEpoch } from './restored-producers.ts';
 import { rollSegment } from './roll.ts';
-import { mostOffsetDelta, type Segment } from './segment.ts';
+import { maxOffsetDelta, type Segment } from './segment.ts';
 
 /** Batches that are written to disk together, and the callbacks that wait for that. */
 class WriteGroup {
@@ -134,7 +134,7 @@ export class Appender {
     const nowMs = group.begunMs;
     if (segment === null) segment = rollSegment(state, state.stagedEndOffset, nowMs);
     if (segment.mustRollFor(length, lastOffset, maxTimestampMs, nowMs, state.config)) {
-      segment = rollSegment(state, Math.max(state.stagedEndOffset, lastOffset - mostOffsetDelta), nowMs);
+      segment = rollSegment(state, Math.max(state.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
     segment.writtenMs = nowMs;
     if (group.runs === 0 || group.segments[group.runs - 1] !== segment) {

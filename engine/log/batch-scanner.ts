@@ -16,7 +16,7 @@ import {
 import {
   hasBatchHeader,
   isIntactStoredBatch,
-  leastBatchBytes,
+  minBatchBytes,
   StoredHeader,
   storedCrc,
   storedSum,
@@ -175,7 +175,7 @@ class Scan {
   #isAcceptable(chunk: Uint8Array, at: number): boolean {
     const { bytes, at: headerAt } = this.#header;
     return (
-      batchSizeBytes(chunk, at) >= leastBatchBytes(chunk, at) &&
+      batchSizeBytes(chunk, at) >= minBatchBytes(chunk, at) &&
       batchMagic(bytes, headerAt) === magicV2 &&
       batchLastOffsetDelta(bytes, headerAt) >= 0 &&
       batchOffsetsAreSafe(bytes, headerAt) &&

@@ -141,9 +141,9 @@ export class Flusher {
  * disk: after a long flush the log would be far above its limit, and the disk would have written what is deleted next.
  */
 function countInBackground(dirty: readonly Segment[]): number {
-  const most = Math.min(dirty.length, logLimits.segmentsPerFlush);
+  const max = Math.min(dirty.length, logLimits.segmentsPerFlush);
   let count = 0;
-  for (let bytes = 0; count < most; count++) {
+  for (let bytes = 0; count < max; count++) {
     bytes += dirty[count].sizeBytes;
     if (count > 0 && bytes > logLimits.bytesPerBackgroundFlush) break;
   }

@@ -57,7 +57,7 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     next(null);
     return;
   }
-  state.disk.readFile(segment.path(fileSuffix.transactionIndex), mostTransactionBytes(segment), (error, bytes) => {
+  state.disk.readFile(segment.path(fileSuffix.transactionIndex), maxTransactionBytes(segment), (error, bytes) => {
     if (error !== null) return next(error.code === 'ENOENT' ? null : error);
     const table = loaded.transactions.table;
     table.adopt(bytes);
@@ -70,7 +70,7 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
  * The largest possible index of a segment's aborted transactions. A marker takes more than twice the space of its
  * entry, so not even a segment full of markers has more.
  */
-export function mostTransactionBytes(segment: Segment): number {
+export function maxTransactionBytes(segment: Segment): number {
   return Math.max(logLimits.indexFileBytes, segment.sizeBytes / 2);
 }
 

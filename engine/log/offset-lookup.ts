@@ -117,8 +117,13 @@ function latestOf(state: LogState, segment: Segment, done: LogDone<Latest>) {
 }
 
 /** Uses the last index entries of what is written, and the batches after them. */
-function latestWritten(state: LogState, segment: Segment, { offsets, times }: SegmentIndexes, answer: LogDone<Latest>) {
-  const done = segment.held(answer);
+function latestWritten(
+  state: LogState,
+  segment: Segment,
+  { offsets, times }: SegmentIndexes,
+  respond: LogDone<Latest>,
+) {
+  const done = segment.held(respond);
   let entry = times.table.count - 1;
   while (entry >= 0 && times.offsetAt(entry) >= state.logEndOffset) entry--;
   let timestampMs = entry < 0 ? -1 : times.timestampAt(entry);
@@ -162,9 +167,9 @@ function findInSegment(
   segment: Segment,
   timestampMs: number,
   startOffset: number,
-  answer: LogDone<OffsetAndTimestamp | null>,
+  respond: LogDone<OffsetAndTimestamp | null>,
 ) {
-  const done = segment.held(answer);
+  const done = segment.held(respond);
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(loadError, null);
     if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);

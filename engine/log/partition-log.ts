@@ -198,11 +198,11 @@ export class PartitionLog extends LogStatus {
 
   /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
-    whileGone(this.state, (answer) => lookUpOffset(this.state, timestampMs, answer), done);
+    whileGone(this.state, (respond) => lookUpOffset(this.state, timestampMs, respond), done);
   }
 
   timeAtOffset(offset: number, bound: number, done: LogDone<number>): void {
-    whileGone(this.state, (answer) => timeAtOffset(this.state, offset, bound, answer), done);
+    whileGone(this.state, (respond) => timeAtOffset(this.state, offset, bound, respond), done);
   }
 
   /** False if `abortedTransactions` will certainly find none. */
@@ -212,7 +212,7 @@ export class PartitionLog extends LogStatus {
 
   /** Aborted transactions that overlap [fetchOffset, upperBound), for read_committed readers. */
   abortedTransactions(fetchOffset: number, upperBound: number, done: LogDone<AbortedTransaction[]>): void {
-    whileGone(this.state, (answer) => collectAborted(this.state, fetchOffset, upperBound, answer), done);
+    whileGone(this.state, (respond) => collectAborted(this.state, fetchOffset, upperBound, respond), done);
   }
 
   /**
@@ -297,7 +297,7 @@ export class PartitionLog extends LogStatus {
   }
 
   readBeginning(done: LogDone<LogBeginning>): void {
-    whileGone(this.state, (answer) => readBeginning(this.state, answer), done);
+    whileGone(this.state, (respond) => readBeginning(this.state, respond), done);
   }
 
   /**

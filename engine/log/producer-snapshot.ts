@@ -47,8 +47,8 @@ export class ProducerSnapshotEncoder {
   }
 
   /** Encodes at most `most` producers. True when all are encoded. */
-  encode(most: number): boolean {
-    for (let count = 0; count < most && this.#end < this.#bytes.length; count++) {
+  encode(max: number): boolean {
+    for (let count = 0; count < max && this.#end < this.#bytes.length; count++) {
       const next = this.#producers.next();
       assert(next.done !== true, 'a producer changed before it was encoded');
       this.keep(next.value[0], next.value[1]);

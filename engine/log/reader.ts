@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchLastOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
-import { hasBatchHeader, leastBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
+import { hasBatchHeader, minBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
 import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
@@ -129,7 +129,7 @@ export class LogReader {
       const size = batchSizeBytes(bytes, at);
       const lastOffset = storedLastOffset(bytes, at);
       if (at + size > read || lastOffset >= location.upToOffset) break;
-      if (size < leastBatchBytes(bytes, at) || lastOffset < nextOffset) {
+      if (size < minBatchBytes(bytes, at) || lastOffset < nextOffset) {
         // The good batches before this one are returned. The next read begins here and reports the problem.
         if (at > 0) break;
         return done(new LogError('corrupt', `${segment.file.path} at ${location.positionBytes}`), noResult);
@@ -153,7 +153,7 @@ export class LogReader {
       return read < headerBytes ? done(null, { ...noResult, requiredBytes: headerBytes }) : corrupt();
     }
     const size = batchSizeBytes(bytes, 0);
-    if (size < leastBatchBytes(bytes, 0) || size > rest) return corrupt();
+    if (size < minBatchBytes(bytes, 0) || size > rest) return corrupt();
     if (size <= read) return done(null, noResult);
     return done(null, { ...noResult, requiredBytes: size });
   }
@@ -266,8 +266,8 @@ interface FoundBatch {
 const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0 };
 
 /** Finds the first batch at or after `fromBytes` whose last offset is at or after `offset`. */
-function findBatch(state: LogState, segment: Segment, fromBytes: number, offset: number, answer: LogDone<FoundBatch>) {
-  const done = segment.held(answer);
+function findBatch(state: LogState, segment: Segment, fromBytes: number, offset: number, respond: LogDone<FoundBatch>) {
+  const done = segment.held(respond);
   let found = noBatch;
   const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
   scanOrFail(

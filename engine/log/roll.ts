@@ -42,6 +42,6 @@ export function takeSnapshot(state: LogState, endOffset: number): void {
 }
 
 function rollJitterMs(state: LogState): number {
-  const most = Math.min(state.config.segmentJitterMs, state.config.segmentMs);
-  return most > 0 && Number.isFinite(most) ? state.environment.random.below(Math.min(most, 0x7fffffff)) : 0;
+  const max = Math.min(state.config.segmentJitterMs, state.config.segmentMs);
+  return max > 0 && Number.isFinite(max) ? state.environment.random.below(Math.min(max, 0x7fffffff)) : 0;
 }

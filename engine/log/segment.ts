@@ -26,12 +26,12 @@ type RollLimits = Pick<
 >;
 
 /** An active segment is not cleaned, so in a compacted topic max.compaction.lag.ms limits its age, too. */
-function mostSegmentMs(limits: RollLimits): number {
+function maxSegmentMs(limits: RollLimits): number {
   return limits.cleanupCompact ? Math.min(limits.segmentMs, limits.maxCompactionLagMs) : limits.segmentMs;
 }
 
 /** Indexes store offsets as int32, relative to the segment's base offset. */
-export const mostOffsetDelta = 0x7fff_ffff;
+export const maxOffsetDelta = 0x7fff_ffff;
 
 /** One `.log` file and its state. */
 export class Segment {
@@ -85,12 +85,12 @@ export class Segment {
    * files keep their names and stay open until the last such look-up is done. Returns `done`, extended so that it also
    * releases the segment.
    */
-  held<A extends unknown[]>(done: (...answer: A) => void): (...answer: A) => void {
+  held<A extends unknown[]>(done: (...response: A) => void): (...response: A) => void {
     this.#holds++;
-    return (...answer) => {
+    return (...response) => {
       this.#holds--;
       if (this.#holds === 0) for (const run of this.#whenFree.splice(0)) run();
-      done(...answer);
+      done(...response);
     };
   }
 
@@ -160,11 +160,11 @@ export class Segment {
     nowMs: number,
     limits: RollLimits,
   ): boolean {
-    if (lastOffset - this.baseOffset > mostOffsetDelta) return true;
+    if (lastOffset - this.baseOffset > maxOffsetDelta) return true;
     if (this.stagedBytes === 0) return false;
     if (this.stagedBytes > limits.segmentBytes - batchBytes) return true;
     const waitedMs = this.firstTimestampMs >= 0 ? maxTimestampMs - this.firstTimestampMs : nowMs - this.createdMs;
-    if (waitedMs > mostSegmentMs(limits) - this.rollJitterMs) return true;
+    if (waitedMs > maxSegmentMs(limits) - this.rollJitterMs) return true;
     const loaded = this.indexes;
     if (loaded === null) return false;
     return loaded.offsets.isFull(limits.segmentIndexBytes) || loaded.times.isFull(limits.segmentIndexBytes);

@@ -18,7 +18,7 @@ import type { LogState } from './log-state.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 
 /** After this many markers and aborted batches in a row the search ends, and the time is unknown. */
-const mostSkippedBatches = 1000;
+const maxSkippedBatches = 1000;
 
 interface FoundBatch {
   readonly timestampMs: number;
@@ -43,7 +43,7 @@ export function timeAtOffset(state: LogState, offset: number, bound: number, don
         if (abortedError !== null) return done(abortedError, unreadTime.unknown);
         if (!aborted.some((each) => BigInt(each.producerId) === producerId)) return done(null, timestampMs);
         search.from = lastOffset + 1;
-        return ++search.skipped > mostSkippedBatches ? done(null, unreadTime.unknown) : again();
+        return ++search.skipped > maxSkippedBatches ? done(null, unreadTime.unknown) : again();
       });
     });
   });
@@ -64,7 +64,7 @@ function nextBatch(
     else if (!batchIsControl(bytes, at) && batchRecordCount(bytes, at) !== 0) {
       const producerId = batchIsTransactional(bytes, at) ? batchProducerId(bytes, at) : null;
       found = { timestampMs: Math.max(batchMaxTimestamp(bytes, at), unreadTime.unknown), lastOffset, producerId };
-    } else if (++search.skipped > mostSkippedBatches) found = unreadTime.unknown;
+    } else if (++search.skipped > maxSkippedBatches) found = unreadTime.unknown;
     return found === undefined;
   };
   let segment: Segment | undefined = state.segments[Math.max(0, segmentIndexFor(state.segments, from))];
@@ -79,8 +79,14 @@ function nextBatch(
   });
 }
 
-function scanFrom(state: LogState, segment: Segment, offset: number, visit: BatchVisitor, answer: LogDone<null>): void {
-  const done = segment.held(answer);
+function scanFrom(
+  state: LogState,
+  segment: Segment,
+  offset: number,
+  visit: BatchVisitor,
+  respond: LogDone<null>,
+): void {
+  const done = segment.held(respond);
   loadIndexes(state, segment, (error) => {
     if (error !== null) return done(error, null);
     if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);

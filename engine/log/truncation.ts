@@ -156,8 +156,8 @@ function cutSegment(state: LogState, segment: Segment, offset: number, done: Fin
  * base offset is only known from the batch before. No checksum covers a base offset, and a wrong one would cut off
  * records that have to stay. So the batch before or the one after has to confirm it.
  */
-function findCut(state: LogState, segment: Segment, offset: number, answer: LogDone<Cut | null>) {
-  const done = segment.held(answer);
+function findCut(state: LogState, segment: Segment, offset: number, respond: LogDone<Cut | null>) {
+  const done = segment.held(respond);
   const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
   let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;
   let cut: Cut | null = null;

@@ -7,7 +7,7 @@ const maxTries = 4;
 /** Repeats a question if segments were replaced or deleted while it was answered. */
 export function whileGone<T>(
   state: LogState,
-  ask: (answer: LogDone<T>) => void,
+  ask: (respond: LogDone<T>) => void,
   done: LogDone<T>,
   tries = maxTries,
 ): void {

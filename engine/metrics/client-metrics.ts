@@ -44,7 +44,7 @@ const reservedLabels: ReadonlySet<string> = new Set(['le', 'quantile', 'job', 'i
 export class ClientMetrics {
   /** `partial`: some of its metrics found no room. */
   readonly pushes = { accepted: 0, partial: 0, unreadable: 0 };
-  private readonly mostSeries: number;
+  private readonly maxSeries: number;
   private readonly read: (bytes: Uint8Array) => readonly PushedPoint[] | null;
   private readonly clients = new Map<string, KnownClient>();
   private seriesCount = 0;
@@ -52,8 +52,8 @@ export class ClientMetrics {
   private expiredAtMs = Number.NEGATIVE_INFINITY;
 
   /** `read` gives null for bytes that are no metrics. */
-  constructor(mostSeries: number, read: (bytes: Uint8Array) => readonly PushedPoint[] | null) {
-    this.mostSeries = mostSeries;
+  constructor(maxSeries: number, read: (bytes: Uint8Array) => readonly PushedPoint[] | null) {
+    this.maxSeries = maxSeries;
     this.read = read;
   }
 
@@ -69,7 +69,7 @@ export class ClientMetrics {
     const before = this.clients.get(key)?.series;
     this.forget(key);
     this.makeRoom(push.user, Math.min(clientMetricLimits.points, points.length));
-    const room = Math.min(clientMetricLimits.points, this.mostSeries - this.seriesCount);
+    const room = Math.min(clientMetricLimits.points, this.maxSeries - this.seriesCount);
     const series = new Map<string, Series>();
     let isPartial = points.length > room;
     for (const point of points.slice(0, room)) {
@@ -121,10 +121,10 @@ export class ClientMetrics {
 
   /** In a full table, the oldest pushes of users above an equal share give way to a user below it. */
   private makeRoom(user: string, wanted: number): void {
-    const share = this.mostSeries / (this.seriesOfUser.size + (this.seriesOfUser.has(user) ? 0 : 1));
+    const share = this.maxSeries / (this.seriesOfUser.size + (this.seriesOfUser.has(user) ? 0 : 1));
     const entitled = Math.min(wanted, Math.floor(share) - (this.seriesOfUser.get(user) ?? 0));
     for (const [key, client] of this.clients) {
-      if (this.mostSeries - this.seriesCount >= entitled) return;
+      if (this.maxSeries - this.seriesCount >= entitled) return;
       if (this.seriesOfUser.get(client.user)! > share) this.forget(key);
     }
   }

@@ -17,7 +17,7 @@ type Lines = Readonly<Record<'groups' | 'topics' | 'partitions', readonly Line[]
  * behind. Sums are of all partitions.
  */
 export function collectLag(out: Exposition, source: MetricsSource, { groups, leftOut }: LagReport): void {
-  const { mostPartitions, lagNames, clusterId } = source;
+  const { maxPartitions, lagNames, clusterId } = source;
   const partitions = groups.flatMap((group) =>
     group.partitions.map((each) => lineOf(group, [each], each.topic, each.partition)),
   );
@@ -26,8 +26,8 @@ export function collectLag(out: Exposition, source: MetricsSource, { groups, lef
   );
   const all: Lines = {
     groups: groups.map((group) => lineOf(group, group.partitions)),
-    topics: furthestBehind(topics, mostPartitions),
-    partitions: furthestBehind(partitions, mostPartitions),
+    topics: furthestBehind(topics, maxPartitions),
+    partitions: furthestBehind(partitions, maxPartitions),
   };
   const [consumers, shares] = [only(all, false), only(all, true)];
   if (lagNames.includes('kafka_exporter')) collectAsExporter(out, consumers, groups);
@@ -74,8 +74,8 @@ function lineOf({ group, isShare }: GroupLag, partitions: readonly PartitionLag[
   return { labels: [group, ...place], isShare, offset, ...lagOfAll(partitions) };
 }
 
-function furthestBehind(lines: readonly Line[], most: number): readonly Line[] {
-  return lines.length <= most ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, most);
+function furthestBehind(lines: readonly Line[], max: number): readonly Line[] {
+  return lines.length <= max ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, max);
 }
 
 function only({ groups, topics, partitions }: Lines, isShare: boolean): Lines {

@@ -81,7 +81,7 @@ export function collectProcess(out: Exposition, facts: ProcessFacts): void {
   out.single('process_cpu_seconds_total', facts.cpuSeconds);
   out.single('process_resident_memory_bytes', facts.residentBytes);
   if (facts.openFiles !== undefined) out.single('process_open_fds', facts.openFiles);
-  out.single('process_max_fds', facts.mostOpenFiles);
+  out.single('process_max_fds', facts.maxOpenFiles);
   out.single('process_start_time_seconds', facts.startedAtSeconds);
   for (const name of ioCounters) {
     const value = facts.io.get(name);

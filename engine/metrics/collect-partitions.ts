@@ -53,7 +53,7 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
     const isOffline =
       runtimeWords[runtimeColumn.isUnusable] === 1 || source.directories[directory]?.isOnline() === false;
     if (facts.isReplica && isOffline) totals.offline += 1;
-    if (logs.length >= source.mostPartitions) {
+    if (logs.length >= source.maxPartitions) {
       leftOut += 1;
       return;
     }

@@ -39,7 +39,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
   gauge(out, source, 'millrace_delayed_records', 'delayedRecords');
   gauge(out, source, 'millrace_retry_dead_letters_waiting', 'retryDeadLetters');
-  out.single('millrace_schema_topic_refused', mostOfGauge(source, 'schemaTopicRefused'));
+  out.single('millrace_schema_topic_refused', maxOfGauge(source, 'schemaTopicRefused'));
   const waitingFetches = sumGauge(source, 'fetchCalls');
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');
@@ -64,14 +64,14 @@ function collectReplication(out: Exposition, source: MetricsSource): void {
   out.single('millrace_refused_truncations_total', sumScalar(source, 'refusedTruncations'));
   out.single('kafka_server_leaderreplication_byte_rate', source.throttled.leader());
   out.single('kafka_server_followerreplication_byte_rate', source.throttled.follower());
-  out.single('kafka_server_replicafetchermanager_maxlag', mostOfGauge(source, 'replicaMaxLag'));
+  out.single('kafka_server_replicafetchermanager_maxlag', maxOfGauge(source, 'replicaMaxLag'));
 }
 
 export function collectCleaner(out: Exposition, source: MetricsSource): void {
   const manager = 'kafka_log_logcleanermanager_';
-  out.single(`${manager}max_dirty_percent`, mostOfGauge(source, 'dirtiestPercent'));
+  out.single(`${manager}max_dirty_percent`, maxOfGauge(source, 'dirtiestPercent'));
   out.single(`${manager}uncleanable_partitions_count`, sumGauge(source, 'uncleanableLogs'));
-  out.single(`${manager}time_since_last_run_ms`, mostOfGauge(source, 'cleanerLookAgeMs'));
+  out.single(`${manager}time_since_last_run_ms`, maxOfGauge(source, 'cleanerLookAgeMs'));
 }
 
 function collectMemory(out: Exposition, source: MetricsSource): void {
@@ -100,8 +100,8 @@ function collectConnections(out: Exposition, source: MetricsSource): void {
   eachListener(source, (cells, at, labels) => out.sample(cells[at + closed]!, ...labels));
   out.single('millrace_connections_refused_total', sumScalar(source, 'refusedConnections'));
   out.begin('millrace_authentications_total');
-  out.sample(sumScalar(source, 'logIns'), 'accepted');
-  out.sample(sumScalar(source, 'refusedLogIns'), 'refused');
+  out.sample(sumScalar(source, 'authentications'), 'accepted');
+  out.sample(sumScalar(source, 'failedAuthentications'), 'refused');
 }
 
 /** Visits the listeners of connections, by thread; a thread here is what Apache Kafka calls a network processor. */
@@ -131,12 +131,12 @@ function gauge(out: Exposition, source: MetricsSource, metric: string, name: Gau
   eachShard(source, (shard, cells) => out.sample(cells[scalarCell[name]]!, shard));
 }
 
-function mostOfGauge(source: MetricsSource, name: GaugeName): number {
-  let most = 0;
+function maxOfGauge(source: MetricsSource, name: GaugeName): number {
+  let max = 0;
   eachShard(source, (_shard, cells) => {
-    most = Math.max(most, cells[scalarCell[name]]!);
+    max = Math.max(max, cells[scalarCell[name]]!);
   });
-  return most;
+  return max;
 }
 
 export function sumGauge({ threads }: MetricsSource, name: GaugeName): number {

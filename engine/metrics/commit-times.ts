@@ -1,7 +1,7 @@
 import type { Offset } from '../base/brands.ts';
 
 /** How many appends are timed at once; further ones are not timed. */
-const mostTimed = 4096;
+const maxTimed = 4096;
 
 /** Measures the time from writing metadata records to their commit. */
 export class CommitTimes {
@@ -15,7 +15,7 @@ export class CommitTimes {
   }
 
   appended(endOffset: Offset): void {
-    if (this.pending.length < mostTimed) this.pending.push({ endOffset, atMs: this.nowMs() });
+    if (this.pending.length < maxTimed) this.pending.push({ endOffset, atMs: this.nowMs() });
   }
 
   committed(highWatermark: Offset): void {

@@ -7,14 +7,14 @@ const linear = 16;
 const linearBits = 4;
 const perDoubling = 8;
 const perDoublingBits = 3;
-const mostBits = 27;
+const maxBits = 27;
 
-export const bucketCount = linear + (mostBits - linearBits) * perDoubling;
-const mostUs = 2 ** mostBits - 1;
+export const bucketCount = linear + (maxBits - linearBits) * perDoubling;
+const maxUs = 2 ** maxBits - 1;
 
 /** The bucket of a time in milliseconds. The last bucket also takes all longer times. */
 export function bucketOf(ms: number): number {
-  const us = ms <= 0 ? 0 : Math.min(ms * 1000, mostUs) | 0;
+  const us = ms <= 0 ? 0 : Math.min(ms * 1000, maxUs) | 0;
   if (us < linear) return us;
   const bits = 31 - Math.clz32(us);
   return linear + (bits - linearBits) * perDoubling + ((us >> (bits - perDoublingBits)) & (perDoubling - 1));

@@ -26,7 +26,7 @@ export interface PartitionFacts {
 }
 
 /** No partition has more replicas. A row that is being reused may seem to have any number. */
-const mostReplicas = 1024;
+const maxReplicas = 1024;
 const tries = 3;
 
 /**
@@ -125,7 +125,7 @@ export class MetadataReader {
     facts.replicas = nodes.length;
     facts.adding = this.nodesOf(adding).length;
     facts.inSync = this.nodesOf(isr).length;
-    if (nodes.length > mostReplicas) return false;
+    if (nodes.length > maxReplicas) return false;
     facts.isReplica = nodes.includes(this.nodeId);
     facts.isPreferred = nodes.length === 0 || nodes[0] === facts.leader;
     return partitions.sequenceOf(row) === words[rowWord.sequence];

@@ -25,7 +25,7 @@ export interface MetricsSource {
   readonly throttled: ThrottledRates;
   readonly directories: readonly DirectorySource[];
   /** How many partitions get metrics of their own. */
-  readonly mostPartitions: number;
+  readonly maxPartitions: number;
   /** The programs whose names the metrics of lag have. */
   readonly lagNames: readonly string[];
   lag(sharedMs: number): LagReport;

@@ -14,11 +14,11 @@ export interface MetricsTask {
   readonly clusterId: string;
   readonly version: string;
   readonly shards: number;
-  readonly mostPartitions: number;
+  readonly maxPartitions: number;
   readonly measuresLag: boolean;
   readonly lagNames: readonly string[];
   /** Null: the node takes no metrics of clients. */
-  readonly mostClientSeries: number | null;
+  readonly maxClientSeries: number | null;
   /** When the process started, in milliseconds since 1970. */
   readonly startedAtMs: number;
   readonly listeners: readonly string[];

@@ -25,11 +25,11 @@ export interface ConnectionLimits {
   /** How many of these are reserved for brokers, beyond `max.connections`. */
   readonly keptForBrokers: number;
   /** How many connections beyond `max.connections` may wait for room, if there are descriptors for them, too. */
-  readonly mostWaiting: number;
+  readonly maxWaiting: number;
 }
 
 /** Why a new connection is closed. */
-export type ConnectionRefusal = 'max.connections' | 'max.connections.per.ip' | 'open files';
+export type ConnectionRejection = 'max.connections' | 'max.connections.per.ip' | 'open files';
 
 export class ConnectionCounts {
   private readonly words: Int32Array;
@@ -89,27 +89,27 @@ export class ConnectionCounts {
    * clients use all their connections, there is still room for brokers: a broker that could not connect would fall out
    * of the ISR.
    */
-  enter(address: string, isOfBroker = false): 'served' | 'waits' | ConnectionRefusal {
+  enter(address: string, isOfBroker = false): 'served' | 'waits' | ConnectionRejection {
     const { maxConnectionsPerIp, perIpOverrides, keptForBrokers } = this.limits();
-    const { mostOfClients } = this;
+    const { maxOfClients } = this;
     const ip = plainAddress(address);
     const place = placeOf(this.words, ip);
     if (!this.addBelow(place, perIpOverrides.get(ip) ?? maxConnectionsPerIp)) return 'max.connections.per.ip';
     if (isOfBroker) {
-      if (this.addBelow(0, mostOfClients + keptForBrokers)) return 'served';
+      if (this.addBelow(0, maxOfClients + keptForBrokers)) return 'served';
     } else {
       // New connections are not served before those that wait.
       if (Atomics.load(this.words, waitingAt) > 0 && this.addWaiting()) return 'waits';
-      if (this.addBelow(0, mostOfClients)) return 'served';
+      if (this.addBelow(0, maxOfClients)) return 'served';
       if (this.addWaiting()) return 'waits';
     }
     this.add(place, -1);
-    return mostOfClients === this.limits().maxConnections ? 'max.connections' : 'open files';
+    return maxOfClients === this.limits().maxConnections ? 'max.connections' : 'open files';
   }
 
   /** Counts a waiting connection as served, if there is room. */
   letIn(): boolean {
-    if (!this.addBelow(0, this.mostOfClients)) return false;
+    if (!this.addBelow(0, this.maxOfClients)) return false;
     this.add(waitingAt, -1);
     return true;
   }
@@ -124,15 +124,15 @@ export class ConnectionCounts {
     return excess <= 0 ? 0 : Math.ceil((excess * Atomics.load(this.words, this.own)) / total);
   }
 
-  private get mostOfClients(): number {
+  private get maxOfClients(): number {
     const { maxConnections, ceiling, keptForBrokers } = this.limits();
     return Math.min(maxConnections, ceiling - keptForBrokers);
   }
 
   private addWaiting(): boolean {
-    const { maxConnections, ceiling, keptForBrokers, mostWaiting } = this.limits();
+    const { maxConnections, ceiling, keptForBrokers, maxWaiting } = this.limits();
     const descriptors = ceiling - keptForBrokers - Math.max(maxConnections, this.total);
-    return this.addBelow(waitingAt, Math.min(mostWaiting, descriptors));
+    return this.addBelow(waitingAt, Math.min(maxWaiting, descriptors));
   }
 
   /** A waiting connection is gone. */

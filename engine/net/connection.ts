@@ -35,7 +35,7 @@ export interface ConnectionSettings {
   /** `socket.request.max.bytes`. */
   readonly requestMaxBytes: number;
   /** `sasl.server.max.receive.size`: the same for requests before the client has authenticated. */
-  readonly logInMaxBytes: number;
+  readonly saslMaxReceiveBytes: number;
   readonly listenerName: string;
 }
 
@@ -79,7 +79,7 @@ export class Connection implements TransportEvents {
   }
 
   /** Whether the client has not authenticated yet. */
-  protected get isLoggingIn(): boolean {
+  protected get isAuthenticating(): boolean {
     return false;
   }
 
@@ -227,9 +227,9 @@ export class Connection implements TransportEvents {
     this.isToFlush = false;
     const { inFlight, handler } = this;
     let exchange = inFlight.first;
-    if (this.isClosed || exchange?.answered !== true) return;
+    if (this.isClosed || exchange?.responded !== true) return;
     this.transport.cork();
-    for (; exchange?.answered === true; exchange = inFlight.first) {
+    for (; exchange?.responded === true; exchange = inFlight.first) {
       inFlight.shift();
       handler.sending(exchange);
       this.send(exchange);
@@ -329,8 +329,8 @@ export class Connection implements TransportEvents {
     const { buffer } = this;
     if (this.isMuted || buffer.available < 4 || this.isPausedForMove) return false;
     const size = buffer.frameSize();
-    const { requestMaxBytes, logInMaxBytes } = this.settings;
-    if (size < 0 || size > (this.isLoggingIn ? logInMaxBytes : requestMaxBytes)) {
+    const { requestMaxBytes, saslMaxReceiveBytes } = this.settings;
+    if (size < 0 || size > (this.isAuthenticating ? saslMaxReceiveBytes : requestMaxBytes)) {
       this.refuseSize(size);
       return false;
     }
@@ -355,10 +355,10 @@ export class Connection implements TransportEvents {
   }
 
   private refuseSize(size: number): void {
-    const { requestMaxBytes, logInMaxBytes } = this.settings;
+    const { requestMaxBytes, saslMaxReceiveBytes } = this.settings;
     const sender = likelySender(size);
-    const limit = this.isLoggingIn
-      ? `sasl.server.max.receive.size = ${logInMaxBytes}`
+    const limit = this.isAuthenticating
+      ? `sasl.server.max.receive.size = ${saslMaxReceiveBytes}`
       : `socket.request.max.bytes = ${requestMaxBytes}`;
     this.refuse(`invalid receive (size = ${size}, ${limit})${sender === undefined ? '' : `: most likely ${sender}`}`);
   }

@@ -27,7 +27,7 @@ export class Exchange {
   isOfReplica = false;
   /** Set by the dispatcher: requests of this API may start before this one is answered; -1: none. */
   overlapsKey = -1;
-  answered = false;
+  responded = false;
   /** Its weight among the requests under way (`queued.max.requests`), set when it is started. */
   weight = 0;
   parts: readonly Sendable[] | undefined;
@@ -68,7 +68,7 @@ export class Exchange {
    * Answers with `parts`. A part with a release at the same index must not change until that is called: once, when the
    * part is sent or the connection is gone. Without parts nothing is sent, as for acks=0.
    */
-  answer(parts: readonly Sendable[], releases?: Releases): void {
+  respond(parts: readonly Sendable[], releases?: Releases): void {
     this.finish();
     if (this.connection.isClosed) {
       if (releases !== undefined) for (const release of releases) release?.();
@@ -93,7 +93,7 @@ export class Exchange {
   }
 
   private finish(): void {
-    this.answered = true;
+    this.responded = true;
     if (this.weight > 0) this.weigh(0);
     this.releaseRequest();
   }

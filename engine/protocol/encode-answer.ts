@@ -1,7 +1,7 @@
 import { ProtocolError } from './protocol-error.ts';
 import type { Writer } from './writer.ts';
 
-interface AnswerEncoder<T> {
+interface ResponseEncoder<T> {
   encode(writer: Writer, message: T, version: number): void;
 }
 
@@ -13,14 +13,14 @@ const shortenedCharacters = 1000;
  * message does not fit, it is shortened. Throws ProtocolError if something else is too long, for example a name whose
  * invalid UTF-8 grew when it was decoded.
  */
-export function encodeAnswer<T>(codec: AnswerEncoder<T>, writer: Writer, answer: T, version: number): void {
+export function encodeResponse<T>(codec: ResponseEncoder<T>, writer: Writer, response: T, version: number): void {
   const before = writer.sizeBytes;
   try {
-    codec.encode(writer, answer, version);
+    codec.encode(writer, response, version);
   } catch (error) {
     if (!isTooLong(error)) throw error;
     writer.cutTo(before);
-    codec.encode(writer, withShortMessages(answer) as T, version);
+    codec.encode(writer, withShortMessages(response) as T, version);
   }
 }
 

@@ -54,12 +54,12 @@ export class FrameAssembler {
   }
 
   /**
-   * Room within the current frame for at least `leastBytes`, which then need not be copied again; null if fewer are
+   * Room within the current frame for at least `minBytes`, which then need not be copied again; null if fewer are
    * missing. `landed` is told what arrived there, and `take` is not called in between.
    */
-  landing(leastBytes: number): Uint8Array | null {
-    if (this.#sizeRead < sizeBytes || this.#size - this.#heldBytes < leastBytes) return null;
-    this.#makeRoom(leastBytes);
+  landing(minBytes: number): Uint8Array | null {
+    if (this.#sizeRead < sizeBytes || this.#size - this.#heldBytes < minBytes) return null;
+    this.#makeRoom(minBytes);
     return this.#held.subarray(this.#heldBytes, this.#size);
   }
 

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { encodeAnswer } from './encode-answer.ts';
+import { encodeResponse } from './encode-answer.ts';
 import { emptyBytes } from './types.ts';
 import { type ListLeftOut, Writer } from './writer.ts';
 
@@ -9,7 +9,7 @@ export type Parts<T> = Iterator<readonly T[], readonly T[], undefined>;
 /** Parts of `most` or little more, as `sizeOf` counts elements. */
 export function* inParts<T>(
   elements: Iterable<T>,
-  most: number,
+  max: number,
   sizeOf: (element: T) => number = () => 1,
 ): Generator<T[], T[], undefined> {
   let part: T[] = [];
@@ -17,7 +17,7 @@ export function* inParts<T>(
   for (const element of elements) {
     part.push(element);
     size += sizeOf(element);
-    if (size < most) continue;
+    if (size < max) continue;
     yield part;
     part = [];
     size = 0;
@@ -121,7 +121,7 @@ export class MessageInParts {
     for (let isLast = false; ; ) {
       count += part.length;
       const some = part;
-      yield* this.write((writer) => encodeAnswer(elements, writer, some, version));
+      yield* this.write((writer) => encodeResponse(elements, writer, some, version));
       if (isLast) break;
       yield;
       const next = rest.next();

@@ -52,7 +52,7 @@ export interface FetchTerms {
 }
 
 /** Answered with a `ShareDelivery` for each item that has records or an error. */
-export interface ShareFetchQuestion extends OfMember<ShareItem> {
+export interface SharePartitionFetch extends OfMember<ShareItem> {
   readonly step: 'fetch';
   /** Unique in the node. */
   readonly fetchId: number;
@@ -67,8 +67,8 @@ export interface ShareDelivery extends ShareOutcome {
 }
 
 /** Unless noted, the answer has a `ShareOutcome` for each item. */
-export type ShareQuestion =
-  | ShareFetchQuestion
+export type SharePartitionRequest =
+  | SharePartitionFetch
   /** Has a fetch answered at once. Cancelling its question would lose an answer that is on its way, with its locks. */
   | { readonly kind: 'share'; readonly step: 'stop'; readonly fetchId: number }
   | (OfMember<ShareItem & { readonly batches: readonly Acknowledgement[] }> & { readonly step: 'acknowledge' })

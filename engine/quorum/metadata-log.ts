@@ -1,7 +1,7 @@
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
 import { ReasonedError } from '../base/reasoned-error.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import type { KraftUpgradeRefusal } from '../raft/types.ts';
+import type { KraftUpgradeRejection } from '../raft/types.ts';
 
 /** The snapshot contains everything below `offset`; `epoch` is the epoch of the record at `offset - 1`. */
 export interface SnapshotId {
@@ -56,7 +56,7 @@ export interface MetadataLog {
   /** Finalized level of the feature kraft.version, which the log itself stores. */
   readonly kraftVersion: number;
   /** Why kraft.version cannot have this level (KIP-853). Null: it can, or already has it. */
-  kraftUpgradeRefusal(level: number): KraftUpgradeRefusal | null;
+  kraftUpgradeError(level: number): KraftUpgradeRejection | null;
   /**
    * Sets kraft.version to the level, and moves the voters from the configuration into the log, as one batch.
    *

@@ -260,12 +260,12 @@ export class RaftDelivery {
    */
   #commit(offset: Offset): boolean {
     if (offset <= this.committed) return true;
-    const mostOffset = this.committed + metadataLogLimits.recordsPerCommit;
+    const maxOffset = this.committed + metadataLogLimits.recordsPerCommit;
     let endOffset = offset;
     let passed = 0;
     for (const mark of this.#marks) {
       if (mark.endOffset > offset) break;
-      if (passed > 0 && mark.endOffset > mostOffset) {
+      if (passed > 0 && mark.endOffset > maxOffset) {
         endOffset = this.#marks[passed - 1].endOffset;
         break;
       }

@@ -9,7 +9,7 @@ import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   ElectionState,
-  KraftUpgradeRefusal,
+  KraftUpgradeRejection,
   RaftEffect,
   RaftEvent,
   RaftOptions,
@@ -219,8 +219,8 @@ export class RaftDriver implements MetadataLog {
     return place.baseOffset + records.length - 1;
   }
 
-  kraftUpgradeRefusal(level: number): KraftUpgradeRefusal | null {
-    return this.#raft.kraftUpgradeRefusal(level);
+  kraftUpgradeError(level: number): KraftUpgradeRejection | null {
+    return this.#raft.kraftUpgradeError(level);
   }
 
   upgradeKraftVersion(epoch: LeaderEpoch, level: number): void {
@@ -297,18 +297,18 @@ export class RaftDriver implements MetadataLog {
    */
   receive(
     request: RaftRequest,
-    answer: (response: RaftResponse) => void,
+    respond: (response: RaftResponse) => void,
     maxBytes = metadataLogLimits.readBytes,
   ): void {
-    const id = this.#replies.add(answer, maxBytes);
+    const id = this.#replies.add(respond, maxBytes);
     this.#post({ type: 'request', id, request });
   }
 
-  answered(correlation: number, response: RaftResponse): void {
+  onResponse(correlation: number, response: RaftResponse): void {
     this.#post({ type: 'response', correlation, response });
   }
 
-  unanswered(correlation: number): void {
+  pending(correlation: number): void {
     this.#post({ type: 'unanswered', correlation });
   }
 

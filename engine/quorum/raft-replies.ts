@@ -8,7 +8,7 @@ import { replicatedBatch } from './raft-records.ts';
 import type { SnapshotKeeper } from './snapshot-keeper.ts';
 
 interface Reply {
-  readonly answer: (response: RaftResponse) => void;
+  readonly respond: (response: RaftResponse) => void;
   /** The most bytes of records or of a snapshot that the answer may have. */
   readonly maxBytes: number;
 }
@@ -28,9 +28,9 @@ export class RaftReplies {
   }
 
   /** Returns the id by which Raft refers to the request. */
-  add(answer: Reply['answer'], maxBytes: number): number {
+  add(respond: Reply['respond'], maxBytes: number): number {
     const id = this.nextId++;
-    this.replies.set(id, { answer, maxBytes: Math.min(maxBytes, metadataLogLimits.readBytes) });
+    this.replies.set(id, { respond, maxBytes: Math.min(maxBytes, metadataLogLimits.readBytes) });
     return id;
   }
 
@@ -38,9 +38,9 @@ export class RaftReplies {
     const reply = this.replies.get(id);
     this.replies.delete(id);
     assert(reply !== undefined, `request ${id} is answered twice`);
-    const { answer, maxBytes } = reply;
-    if (response.kind === 'fetch-snapshot') return this.keeper.serve(response, maxBytes, answer);
-    if (response.kind !== 'fetch' || readFrom < 0) return answer(response);
+    const { respond, maxBytes } = reply;
+    if (response.kind === 'fetch-snapshot') return this.keeper.serve(response, maxBytes, respond);
+    if (response.kind !== 'fetch' || readFrom < 0) return respond(response);
     this.log.read(readFrom, this.log.end().offset, maxBytes, (error, bytes) => {
       if (error !== null) return this.fail(error);
       let batches: ReplicatedBatch[];
@@ -49,7 +49,7 @@ export class RaftReplies {
       } catch (broken) {
         return this.fail(broken);
       }
-      answer({ ...response, batches });
+      respond({ ...response, batches });
     });
   }
 }

@@ -247,7 +247,7 @@ export class RaftCore {
   #enter(epoch: LeaderEpoch, leaderId: NodeId, role: Role): void {
     assert(epoch > this.epoch || this.leaderId === -1 || this.leaderId === leaderId, 'an epoch has one leader');
     const before = this.role;
-    const leaderBefore = this.answerLeaderId();
+    const leaderBefore = this.respondToLeaderId();
     const epochBefore = this.epoch;
     this.epoch = epoch;
     this.leaderId = leaderId;
@@ -259,8 +259,8 @@ export class RaftCore {
       this.#failWaiting();
       this.emit({ type: 'resigned', epoch: before.leadership.epoch });
     }
-    if (passedOver.has('leader') || epoch !== epochBefore || this.answerLeaderId() !== leaderBefore) {
-      this.emit({ type: 'leader', leaderId: this.answerLeaderId(), epoch });
+    if (passedOver.has('leader') || epoch !== epochBefore || this.respondToLeaderId() !== leaderBefore) {
+      this.emit({ type: 'leader', leaderId: this.respondToLeaderId(), epoch });
     }
   }
 
@@ -338,7 +338,7 @@ export class RaftCore {
   // Messages
 
   /** The leader that answers name. A node that led this epoch and has resigned must not be fetched from. */
-  answerLeaderId(): NodeId {
+  respondToLeaderId(): NodeId {
     return this.leaderId === this.local.id && this.role.name !== 'leader' ? -1 : this.leaderId;
   }
 
@@ -373,8 +373,8 @@ export class RaftCore {
     this.emit({ type: 'respond', id, response, readFrom });
   }
 
-  answer(error: RaftError): { error: RaftError; leaderId: NodeId; epoch: LeaderEpoch } {
-    return { error, leaderId: this.answerLeaderId(), epoch: this.epoch };
+  reply(error: RaftError): { error: RaftError; leaderId: NodeId; epoch: LeaderEpoch } {
+    return { error, leaderId: this.respondToLeaderId(), epoch: this.epoch };
   }
 
   #failWaiting(): void {
@@ -383,13 +383,13 @@ export class RaftCore {
     for (const fetch of parked) this.respond(fetch.id, this.emptyFetch('not-leader'));
     const waiting = this.votersWaiting;
     this.votersWaiting = [];
-    for (const each of waiting) this.respond(each.id, { kind: 'change-voters', ...this.answer('not-leader') });
+    for (const each of waiting) this.respond(each.id, { kind: 'change-voters', ...this.reply('not-leader') });
   }
 
   emptyFetch(error: RaftError): Extract<RaftResponse, { kind: 'fetch' }> {
     return {
       kind: 'fetch',
-      ...this.answer(error),
+      ...this.reply(error),
       highWatermark: this.role.name === 'leader' ? this.highWatermark : -1,
       diverging: null,
       snapshot: null,
@@ -400,5 +400,5 @@ export class RaftCore {
 
 export function emptySnapshot(core: RaftCore, error: RaftError, snapshot: OffsetAndEpoch) {
   const kind = 'fetch-snapshot' as const;
-  return { kind, ...core.answer(error), snapshot, sizeBytes: -1, positionBytes: 0, bytes: new Uint8Array(0) };
+  return { kind, ...core.reply(error), snapshot, sizeBytes: -1, positionBytes: 0, bytes: new Uint8Array(0) };
 }

@@ -1,6 +1,6 @@
 import type { NodeId } from '../base/brands.ts';
 import type { RaftCore, Role } from './core.ts';
-import { answerParked } from './requests.ts';
+import { respondToParked } from './requests.ts';
 import type { Voter } from './types.ts';
 import { expireVoterChanges, tellOwnVoter } from './voter-changes.ts';
 
@@ -63,7 +63,7 @@ function pollCandidate(core: RaftCore, role: RoleOf<'candidate'>) {
 
 function sendVotes(core: RaftCore, role: RoleOf<'prospective' | 'candidate'>, preVote: boolean) {
   for (const voter of others(core)) {
-    if (role.ballot.hasAnswered(voter.id)) continue;
+    if (role.ballot.hasResponded(voter.id)) continue;
     core.send(voter.id, {
       kind: 'vote',
       candidate: core.local,
@@ -79,7 +79,7 @@ function sendVotes(core: RaftCore, role: RoleOf<'prospective' | 'candidate'>, pr
 function pollLeader(core: RaftCore, role: RoleOf<'leader'>) {
   const { leadership } = role;
   if (leadership.needsOthers() && core.due(leadership.checkQuorumDeadlineMs)) return core.becomeResigned();
-  answerParked(core);
+  respondToParked(core);
   expireVoterChanges(core);
   const periodic = leadership.needsOthers() && core.due(leadership.nextBeginEpochMs);
   if (periodic) {
@@ -136,14 +136,14 @@ function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number) {
 function fetchFromAnyone(core: RaftCore) {
   const { silentHosts } = core;
   const voters = others(core);
-  const answering = voters.filter(({ id }) => !silentHosts.has(id));
-  const isChoosy = answering.length > 0 && answering.length < voters.length;
+  const responding = voters.filter(({ id }) => !silentHosts.has(id));
+  const isChoosy = responding.length > 0 && responding.length < voters.length;
   for (const [id, peer] of core.peers) {
     if (peer.request !== null && !(isChoosy && silentHosts.has(id)) && !core.due(peer.deadlineMs)) return;
   }
   const { bootstrapServers } = core.options;
   if (bootstrapServers > 0 && !isChoosy) return fetchFrom(core, -2 - core.random.below(bootstrapServers), 0);
-  const asked = isChoosy ? answering : voters;
+  const asked = isChoosy ? responding : voters;
   if (asked.length > 0) fetchFrom(core, asked[core.random.below(asked.length)].id, 0);
 }
 

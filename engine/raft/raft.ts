@@ -4,11 +4,11 @@ import type { Random } from '../base/random.ts';
 import { RaftCore } from './core.ts';
 import type { ReplicaProgress } from './leadership.ts';
 import { poll } from './poll.ts';
-import { answerParked, commitAsLeader, handleRequest } from './requests.ts';
+import { commitAsLeader, handleRequest, respondToParked } from './requests.ts';
 import { handleResponse, handleSilence, handleSilentHosts } from './responses.ts';
 import type {
   ElectionState,
-  KraftUpgradeRefusal,
+  KraftUpgradeRejection,
   OffsetAndEpoch,
   RaftEffect,
   RaftEvent,
@@ -16,7 +16,7 @@ import type {
   RaftOptions,
   Voter,
 } from './types.ts';
-import { kraftUpgradeRefusal, upgradeKraftVersion } from './voter-changes.ts';
+import { kraftUpgradeError, upgradeKraftVersion } from './voter-changes.ts';
 import { VoterHistory, VoterSet } from './voter-set.ts';
 
 export interface RaftStart {
@@ -85,17 +85,17 @@ export class Raft {
       case 'request':
         return handleRequest(core, event.id, event.request);
       case 'response':
-        return this.#answered(event.correlation, (from, request) =>
+        return this.#onResponse(event.correlation, (from, request) =>
           handleResponse(core, from, request, event.response),
         );
       case 'unanswered':
-        return this.#unanswered(event.correlation);
+        return this.#pending(event.correlation);
       case 'silent-hosts':
         return handleSilentHosts(core, event.ids, event.silenceMs);
       case 'appended':
         assert(core.role.name === 'leader' && event.endOffset >= core.end.offset, 'only the leader appends');
         core.end = { offset: event.endOffset, epoch: core.epoch };
-        return answerParked(core);
+        return respondToParked(core);
       case 'flushed':
         return this.#flushed(event.offset);
       case 'snapshot-installed':
@@ -124,7 +124,7 @@ export class Raft {
     else core.becomeUnattached(core.epoch);
   }
 
-  #answered(correlation: number, handle: (from: NodeId, request: RaftPeerRequest) => void) {
+  #onResponse(correlation: number, handle: (from: NodeId, request: RaftPeerRequest) => void) {
     for (const [from, peer] of this.#core.peers) {
       if (peer.request === null || peer.correlation !== correlation) continue;
       const { request } = peer;
@@ -133,9 +133,9 @@ export class Raft {
     }
   }
 
-  #unanswered(correlation: number): void {
+  #pending(correlation: number): void {
     const core = this.#core;
-    this.#answered(correlation, (from, request) => handleSilence(core, from, request));
+    this.#onResponse(correlation, (from, request) => handleSilence(core, from, request));
   }
 
   #flushed(offset: Offset): void {
@@ -181,7 +181,7 @@ export class Raft {
   }
 
   get leaderId(): NodeId {
-    return this.#core.answerLeaderId();
+    return this.#core.respondToLeaderId();
   }
 
   get roleName(): string {
@@ -214,8 +214,8 @@ export class Raft {
     return this.#core.voters.at(endOffset);
   }
 
-  kraftUpgradeRefusal(version: number): KraftUpgradeRefusal | null {
-    return kraftUpgradeRefusal(this.#core, version);
+  kraftUpgradeError(version: number): KraftUpgradeRejection | null {
+    return kraftUpgradeError(this.#core, version);
   }
 
   /** Null unless this node leads. */

@@ -38,19 +38,19 @@ export function handleRequest(core: RaftCore, id: number, request: RaftRequest) 
 }
 
 function handleVote(core: RaftCore, id: number, request: VoteRequest) {
-  const answer = (error: RaftError, granted: boolean): void =>
-    core.respond(id, { kind: 'vote', ...core.answer(error), granted });
-  if (request.epoch < core.epoch) return answer('fenced-epoch', false);
+  const respond = (error: RaftError, granted: boolean): void =>
+    core.respond(id, { kind: 'vote', ...core.reply(error), granted });
+  if (request.epoch < core.epoch) return respond('fenced-epoch', false);
   if (request.candidate.id === core.local.id || request.lastEpoch > request.epoch || request.lastOffset < 0) {
-    return answer('invalid-request', false);
+    return respond('invalid-request', false);
   }
   if (request.epoch > core.epoch) core.becomeUnattached(request.epoch);
-  if (!sameReplica(request.voter, core.local)) return answer('invalid-voter-key', false);
+  if (!sameReplica(request.voter, core.local)) return respond('invalid-voter-key', false);
   const granted = canGrantVote(core, request);
   if (granted && !request.preVote) core.voteFor(request.candidate);
   // A node that asks this has lost the leader too, whatever it answered before.
   if (!granted && request.preVote && core.role.name === 'prospective') core.role.ballot.forget(request.candidate.id);
-  answer('none', granted);
+  respond('none', granted);
 }
 
 function canGrantVote(core: RaftCore, request: VoteRequest): boolean {
@@ -88,20 +88,20 @@ export function acceptLeader(core: RaftCore, leaderId: NodeId, epoch: LeaderEpoc
 }
 
 function handleBeginEpoch(core: RaftCore, id: number, request: BeginEpochRequest) {
-  const answer = (error: RaftError): void => core.respond(id, { kind: 'begin-epoch', ...core.answer(error) });
-  if (request.epoch < core.epoch) return answer('fenced-epoch');
-  if (request.leaderId === core.local.id || request.leaderId < 0) return answer('invalid-request');
-  if (!acceptLeader(core, request.leaderId, request.epoch)) return answer('invalid-request');
+  const respond = (error: RaftError): void => core.respond(id, { kind: 'begin-epoch', ...core.reply(error) });
+  if (request.epoch < core.epoch) return respond('fenced-epoch');
+  if (request.leaderId === core.local.id || request.leaderId < 0) return respond('invalid-request');
+  if (!acceptLeader(core, request.leaderId, request.epoch)) return respond('invalid-request');
   if (core.role.name === 'prospective') core.becomeFollower(request.epoch, request.leaderId);
-  if (!sameReplica(request.voter, core.local)) return answer('invalid-voter-key');
-  answer('none');
+  if (!sameReplica(request.voter, core.local)) return respond('invalid-voter-key');
+  respond('none');
 }
 
 function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
-  const answer = (error: RaftError): void => core.respond(id, { kind: 'end-epoch', ...core.answer(error) });
-  if (request.epoch < core.epoch) return answer('fenced-epoch');
+  const respond = (error: RaftError): void => core.respond(id, { kind: 'end-epoch', ...core.reply(error) });
+  if (request.epoch < core.epoch) return respond('fenced-epoch');
   if (request.leaderId === core.local.id || !acceptLeader(core, request.leaderId, request.epoch)) {
-    return answer('invalid-request');
+    return respond('invalid-request');
   }
   const { role, options } = core;
   if (role.name === 'follower' && role.leaderId === request.leaderId) {
@@ -113,7 +113,7 @@ function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
     role.fetchDeadlineMs = core.nowMs + backoffMs + (position === 0 ? 0 : core.random.below(options.retryBackoffMs));
     role.hasFetched = false;
   }
-  answer('none');
+  respond('none');
 }
 
 export function leaderError(core: RaftCore, epoch: LeaderEpoch): RaftError {
@@ -127,10 +127,10 @@ function handleFetch(core: RaftCore, id: number, request: FetchRequest) {
   if (error !== 'none') return core.respond(id, core.emptyFetch(error));
   const valid = request.offset >= 0 && request.lastEpoch >= 0 && request.lastEpoch <= request.epoch;
   if (!valid || core.role.name !== 'leader') return core.respond(id, core.emptyFetch('invalid-request'));
-  const answer = core.emptyFetch('none');
+  const response = core.emptyFetch('none');
   const position = findPosition(core, request.offset, request.lastEpoch);
-  if (position.kind === 'snapshot') return core.respond(id, { ...answer, snapshot: position.id });
-  if (position.kind === 'diverging') return core.respond(id, { ...answer, diverging: position.end });
+  if (position.kind === 'snapshot') return core.respond(id, { ...response, snapshot: position.id });
+  if (position.kind === 'diverging') return core.respond(id, { ...response, diverging: position.end });
   const { replica, offset, highWatermark } = request;
   const waitMs = core.parked.length < maxParkedFetches ? Math.min(request.maxWaitMs, maxFetchWaitMs) : 0;
   // Parked first: committing may end this leadership, and then all waiting requests are answered.
@@ -170,8 +170,8 @@ export function commitAsLeader(core: RaftCore) {
   }
   const committed = core.votersWaiting.filter((each) => each.offset < core.highWatermark);
   core.votersWaiting = core.votersWaiting.filter((each) => each.offset >= core.highWatermark);
-  for (const each of committed) core.respond(each.id, { kind: 'change-voters', ...core.answer('none') });
-  answerParked(core);
+  for (const each of committed) core.respond(each.id, { kind: 'change-voters', ...core.reply('none') });
+  respondToParked(core);
   if (leadership.pendingVotersOffset >= 0 && core.highWatermark > leadership.pendingVotersOffset) {
     leadership.pendingVotersOffset = -1;
     // A removed leader leads until its removal is committed, and no longer.
@@ -179,7 +179,7 @@ export function commitAsLeader(core: RaftCore) {
   }
 }
 
-export function answerParked(core: RaftCore) {
+export function respondToParked(core: RaftCore) {
   if (core.parked.length === 0 || core.role.name !== 'leader') return;
   const parked = core.parked;
   core.parked = [];
@@ -188,17 +188,17 @@ export function answerParked(core: RaftCore) {
     if (!hasRecords && fetch.highWatermark >= core.highWatermark && !core.due(fetch.deadlineMs)) {
       core.parked.push(fetch);
     } else {
-      const answer = { ...core.emptyFetch('none'), highWatermark: core.highWatermark };
-      core.respond(fetch.id, answer, hasRecords ? fetch.offset : -1);
+      const response = { ...core.emptyFetch('none'), highWatermark: core.highWatermark };
+      core.respond(fetch.id, response, hasRecords ? fetch.offset : -1);
     }
   }
 }
 
 function handleFetchSnapshot(core: RaftCore, id: number, request: FetchSnapshotRequest) {
-  const answer = (error: RaftError): void => core.respond(id, emptySnapshot(core, error, request.snapshot));
+  const respond = (error: RaftError): void => core.respond(id, emptySnapshot(core, error, request.snapshot));
   const error = leaderError(core, request.epoch);
-  if (error !== 'none') return answer(error);
-  if (core.role.name !== 'leader' || request.positionBytes < 0) return answer('position-out-of-range');
+  if (error !== 'none') return respond(error);
+  if (core.role.name !== 'leader' || request.positionBytes < 0) return respond('position-out-of-range');
   core.role.leadership.fetchedSnapshot(request.replica, core.nowMs);
   // The driver has the file: it adds bytes and size, or changes the answer to snapshot-not-found.
   core.respond(id, { ...emptySnapshot(core, 'none', request.snapshot), positionBytes: request.positionBytes }, 0);

@@ -72,7 +72,7 @@ export interface ReplicatedBatch {
 }
 
 /** Why kraft.version cannot be given a level. */
-export type KraftUpgradeRefusal = 'not-leader' | 'downgrade' | 'not-supported-by-all';
+export type KraftUpgradeRejection = 'not-leader' | 'downgrade' | 'not-supported-by-all';
 
 /** Errors between replicas; one module maps them to the protocol's codes. */
 export type RaftError =
@@ -183,24 +183,24 @@ export type RaftRequest =
   | FetchSnapshotRequest
   | ChangeVotersRequest;
 
-interface Answer {
+interface Response {
   readonly error: RaftError;
   /** What the answering node knows about the quorum; every answer contains it. -1 for no leader. */
   readonly leaderId: NodeId;
   readonly epoch: LeaderEpoch;
 }
 
-export interface VoteResponse extends Answer {
+export interface VoteResponse extends Response {
   readonly kind: 'vote';
   readonly granted: boolean;
 }
-export interface BeginEpochResponse extends Answer {
+export interface BeginEpochResponse extends Response {
   readonly kind: 'begin-epoch';
 }
-export interface EndEpochResponse extends Answer {
+export interface EndEpochResponse extends Response {
   readonly kind: 'end-epoch';
 }
-export interface FetchResponse extends Answer {
+export interface FetchResponse extends Response {
   readonly kind: 'fetch';
   readonly highWatermark: Offset;
   /** If set, the follower's log diverges from the leader's at or before this end. */
@@ -209,14 +209,14 @@ export interface FetchResponse extends Answer {
   readonly snapshot: OffsetAndEpoch | null;
   readonly batches: readonly ReplicatedBatch[];
 }
-export interface FetchSnapshotResponse extends Answer {
+export interface FetchSnapshotResponse extends Response {
   readonly kind: 'fetch-snapshot';
   readonly snapshot: OffsetAndEpoch;
   readonly sizeBytes: number;
   readonly positionBytes: number;
   readonly bytes: Uint8Array;
 }
-export interface ChangeVotersResponse extends Answer {
+export interface ChangeVotersResponse extends Response {
   readonly kind: 'change-voters';
 }
 
@@ -248,7 +248,7 @@ export type RaftEvent =
   | { readonly type: 'snapshot-installed'; readonly voters: readonly Voter[] | null; readonly kraftVersion: number }
   /** The snapshot of a `snapshot-complete` effect arrived damaged and was deleted. */
   | { readonly type: 'snapshot-damaged' }
-  /** This node leads, and `Raft.kraftUpgradeRefusal` has no objection: kraft.version gets this level. */
+  /** This node leads, and `Raft.kraftUpgradeError` has no objection: kraft.version gets this level. */
   | { readonly type: 'upgrade-kraft-version'; readonly version: number }
   /** Give up leadership of `epoch`, and name successors. */
   | { readonly type: 'resign'; readonly epoch: LeaderEpoch };

@@ -3,11 +3,11 @@ import { assert } from '../base/assert.ts';
 import { zeroUuid } from '../base/brands.ts';
 import type { RaftCore, Role } from './core.ts';
 import type { RaftLeadership } from './leadership.ts';
-import { answerParked, leaderError } from './requests.ts';
+import { leaderError, respondToParked } from './requests.ts';
 import type {
   AddVoterRequest,
   ChangeVotersRequest,
-  KraftUpgradeRefusal,
+  KraftUpgradeRejection,
   RaftError,
   RemoveVoterRequest,
   ReplicaKey,
@@ -20,25 +20,25 @@ import type { VoterSet } from './voter-set.ts';
 const caughtUpMs = 3_600_000;
 
 export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVotersRequest) {
-  const answer = (error: RaftError): void => core.respond(id, { kind: 'change-voters', ...core.answer(error) });
+  const respond = (error: RaftError): void => core.respond(id, { kind: 'change-voters', ...core.reply(error) });
   const error = leaderError(core, 'epoch' in request ? request.epoch : core.epoch);
-  if (error !== 'none') return answer(error);
-  if (core.role.name !== 'leader') return answer('not-leader');
-  if (request.kind === 'update-voter' && !isWhole(core, request.voter)) return answer('invalid-request');
+  if (error !== 'none') return respond(error);
+  if (core.role.name !== 'leader') return respond('not-leader');
+  if (request.kind === 'update-voter' && !isWhole(core, request.voter)) return respond('invalid-request');
   const { leadership } = core.role;
-  if (!leadership.announced || leadership.pendingVotersOffset >= 0) return answer('busy');
-  if (core.voters.kraftVersion < 1) return answer(askedOfConfigured(leadership, request));
+  if (!leadership.announced || leadership.pendingVotersOffset >= 0) return respond('busy');
+  if (core.voters.kraftVersion < 1) return respond(askedOfConfigured(leadership, request));
   const changed = changedVoters(core, leadership, request);
-  if (typeof changed === 'string') return answer(changed);
-  if (changed.equals(core.voters.latest)) return answer('none');
+  if (typeof changed === 'string') return respond(changed);
+  if (changed.equals(core.voters.latest)) return respond('none');
   core.appendControl([{ kind: 'voters', voters: changed.voters }]);
   leadership.pendingVotersOffset = core.end.offset - 1;
-  if (request.kind === 'add-voter' && !request.ackWhenCommitted) answer('none');
+  if (request.kind === 'add-voter' && !request.ackWhenCommitted) respond('none');
   else {
     const deadlineMs = request.kind === 'update-voter' ? Number.POSITIVE_INFINITY : core.nowMs + request.timeoutMs;
     core.votersWaiting.push({ id, offset: core.end.offset - 1, deadlineMs });
   }
-  answerParked(core);
+  respondToParked(core);
 }
 
 /**
@@ -66,7 +66,7 @@ function askedOfConfigured(leadership: RaftLeadership, request: ChangeVotersRequ
  * Why the voters cannot be moved from the configuration into the log by this `version` of kraft.version; null: they
  * can.
  */
-export function kraftUpgradeRefusal(core: RaftCore, version: number): KraftUpgradeRefusal | null {
+export function kraftUpgradeError(core: RaftCore, version: number): KraftUpgradeRejection | null {
   if (core.role.name !== 'leader') return 'not-leader';
   if (version === core.voters.kraftVersion) return null;
   if (version < core.voters.kraftVersion) return 'downgrade';
@@ -75,7 +75,7 @@ export function kraftUpgradeRefusal(core: RaftCore, version: number): KraftUpgra
 
 /** Moves the voters from the configuration into the log (KIP-853), as they described themselves. */
 export function upgradeKraftVersion(core: RaftCore, version: number): void {
-  assert(core.role.name === 'leader' && kraftUpgradeRefusal(core, version) === null, 'kraft.version cannot be raised');
+  assert(core.role.name === 'leader' && kraftUpgradeError(core, version) === null, 'kraft.version cannot be raised');
   if (version === core.voters.kraftVersion) return;
   const { leadership } = core.role;
   core.appendControl([
@@ -83,7 +83,7 @@ export function upgradeKraftVersion(core: RaftCore, version: number): void {
     { kind: 'voters', voters: leadership.told.voters },
   ]);
   leadership.pendingVotersOffset = core.end.offset - 1;
-  answerParked(core);
+  respondToParked(core);
 }
 
 function changedVoters(core: RaftCore, leadership: RaftLeadership, request: ChangeVotersRequest): VoterSet | RaftError {
@@ -113,7 +113,7 @@ export function expireVoterChanges(core: RaftCore): void {
   const late = core.votersWaiting.filter(({ deadlineMs }) => core.due(deadlineMs));
   if (late.length === 0) return;
   core.votersWaiting = core.votersWaiting.filter((each) => !late.includes(each));
-  for (const { id } of late) core.respond(id, { kind: 'change-voters', ...core.answer('busy') });
+  for (const { id } of late) core.respond(id, { kind: 'change-voters', ...core.reply('busy') });
 }
 
 /**

@@ -189,7 +189,7 @@ export class Ballot {
   }
 
   silent(id: NodeId): void {
-    if (this.#voters.byId(id) !== undefined && !this.hasAnswered(id)) this.#silent.add(id);
+    if (this.#voters.byId(id) !== undefined && !this.hasResponded(id)) this.#silent.add(id);
   }
 
   /** The voter's answer no longer counts, and it must be asked again. */
@@ -198,7 +198,7 @@ export class Ballot {
     this.#rejected.delete(id);
   }
 
-  hasAnswered(id: NodeId): boolean {
+  hasResponded(id: NodeId): boolean {
     return this.#granted.has(id) || this.#rejected.has(id);
   }
 

@@ -1,16 +1,16 @@
 import type { RemoteEvent } from './metadata-records.ts';
 import { partitionDeletion } from './metadata-records.ts';
 import { type InclusiveRange, withRange } from './missing-offsets.ts';
-import { PartitionCatalogue } from './partition-catalogue.ts';
+import { PartitionCatalog } from './partition-catalogue.ts';
 import { segmentState, type TieredPartition, tieredKey } from './segment-metadata.ts';
 
 /** All segments in the tier, as the records of `__remote_log_metadata` describe them. */
-export class Catalogue {
-  private readonly byKey = new Map<string, PartitionCatalogue>();
+export class Catalog {
+  private readonly byKey = new Map<string, PartitionCatalog>();
   private readonly deleted = new Map<string, readonly InclusiveRange[]>();
 
   /** Undefined if the partition has no segments in the tier. The object is valid until its last segment is deleted. */
-  of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalogue | undefined {
+  of(partition: Omit<TieredPartition, 'topic'>): PartitionCatalog | undefined {
     return this.byKey.get(tieredKey(partition));
   }
 
@@ -19,7 +19,7 @@ export class Catalogue {
     return this.deleted.get(tieredKey(partition)) ?? [];
   }
 
-  partitions(): MapIterator<PartitionCatalogue> {
+  partitions(): MapIterator<PartitionCatalog> {
     return this.byKey.values();
   }
 
@@ -27,7 +27,7 @@ export class Catalogue {
   replay(event: RemoteEvent, recordOffset: number): void {
     if (event.kind === 'segment') {
       const { segment } = event;
-      const partition = this.of(segment) ?? new PartitionCatalogue(segment);
+      const partition = this.of(segment) ?? new PartitionCatalog(segment);
       this.byKey.set(tieredKey(segment), partition);
       partition.add(segment, recordOffset);
     } else if (event.kind === 'change') {

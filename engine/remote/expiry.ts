@@ -1,6 +1,6 @@
 /** Decides, from a log and its catalogue, how much of the log is in the tier and what leaves the tier. */
 import { agreedEndOffset } from './lineage.ts';
-import type { ListedSegment, PartitionCatalogue } from './partition-catalogue.ts';
+import type { ListedSegment, PartitionCatalog } from './partition-catalogue.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 
@@ -8,19 +8,19 @@ import type { LogView } from './shard-services.ts';
  * The highest offset up to which tiered storage has the records of this log; -1 if it has none. It stops at a gap
  * within the local log, so the records of the gap are neither deleted locally nor skipped by the next upload.
  */
-export function tieredThrough(catalogue: PartitionCatalogue | undefined, view: LogView): number {
-  if (catalogue === undefined) return -1;
+export function tieredThrough(catalog: PartitionCatalog | undefined, view: LogView): number {
+  if (catalog === undefined) return -1;
   let offset = view.localLogStartOffset;
-  for (let found = catalogue.next(offset, view); found !== undefined; found = catalogue.next(offset, view)) {
+  for (let found = catalog.next(offset, view); found !== undefined; found = catalog.next(offset, view)) {
     if (found.segment.startOffset > offset) break;
     offset = found.endOffset + 1;
   }
-  return Math.min(offset - 1, catalogue.highestOffset(view));
+  return Math.min(offset - 1, catalog.highestOffset(view));
 }
 
 /** The first offset that can be read, from the tier or from disk. */
-export function firstReadableOffset(catalogue: PartitionCatalogue | undefined, view: LogView): number {
-  const first = catalogue?.next(view.logStartOffset, view)?.segment.startOffset ?? Number.POSITIVE_INFINITY;
+export function firstReadableOffset(catalog: PartitionCatalog | undefined, view: LogView): number {
+  const first = catalog?.next(view.logStartOffset, view)?.segment.startOffset ?? Number.POSITIVE_INFINITY;
   return Math.max(view.logStartOffset, Math.min(first, view.localLogStartOffset));
 }
 
@@ -29,7 +29,7 @@ export function firstReadableOffset(catalogue: PartitionCatalogue | undefined, v
  * `throughOffset` is `tieredThrough`.
  */
 export function retainedFrom(
-  catalogue: PartitionCatalogue,
+  catalog: PartitionCatalog,
   view: LogView,
   { localOnlyBytes, throughOffset, nowMs }: { localOnlyBytes: number; throughOffset: number; nowMs: number },
 ): number {
@@ -39,12 +39,12 @@ export function retainedFrom(
   let surplusBytes = Number.NEGATIVE_INFINITY;
   if (retentionBytes >= 0) {
     surplusBytes = localOnlyBytes - retentionBytes;
-    let found = catalogue.next(offset, view);
-    for (; found !== undefined && found.endOffset <= throughOffset; found = catalogue.next(found.endOffset + 1, view)) {
+    let found = catalog.next(offset, view);
+    for (; found !== undefined && found.endOffset <= throughOffset; found = catalog.next(found.endOffset + 1, view)) {
       surplusBytes += found.segment.sizeBytes;
     }
   }
-  for (let found = catalogue.next(offset, view); found !== undefined; found = catalogue.next(offset, view)) {
+  for (let found = catalog.next(offset, view); found !== undefined; found = catalog.next(offset, view)) {
     const { sizeBytes, maxTimestampMs } = found.segment;
     const isExpired = retentionMs >= 0 && nowMs - maxTimestampMs > retentionMs;
     if (found.endOffset > throughOffset || (!isExpired && surplusBytes < sizeBytes)) break;
@@ -59,11 +59,11 @@ export function retainedFrom(
  * epoch of the log, those that another segment covers, and those whose deletion has begun. Unfinished uploads are not
  * included.
  */
-export function unneededSegments(catalogue: PartitionCatalogue, view: LogView): ListedSegment[] {
+export function unneededSegments(catalog: PartitionCatalog, view: LogView): ListedSegment[] {
   const firstEpoch = view.logStartOffset > 0 ? (view.epochs[0]?.epoch ?? -1) : -1;
   const unneeded: ListedSegment[] = [];
   let widest: { segment: ListedSegment; endOffset: number } | undefined;
-  for (const segment of catalogue.segments) {
+  for (const segment of catalog.segments) {
     if (segment.state === segmentState.copyStarted) continue;
     const isLost = segment.epochs.every(({ epoch }) => epoch < firstEpoch);
     if (segment.state === segmentState.deleteStarted || segment.endOffset < view.logStartOffset || isLost) {

@@ -10,7 +10,7 @@ const logEveryMs = 60_000;
 /** A failure of work that is not tried again counts for this long. */
 const forgetAfterMs = 15 * 60_000;
 /** The failures of more partitions than this are counted, but not kept apart. */
-const mostSubjects = 10_000;
+const maxSubjects = 10_000;
 
 interface Failure {
   readonly sinceMs: number;
@@ -41,7 +41,7 @@ export class TierHealth {
     const reason =
       error instanceof StoreError ? error.reason : error instanceof UnlistedSegments ? 'unlisted' : 'other';
     const message = error instanceof Error ? error.message : String(error);
-    const key = failures.has(subject) || failures.size < mostSubjects ? subject : '';
+    const key = failures.has(subject) || failures.size < maxSubjects ? subject : '';
     failures.set(key, { sinceMs: failures.get(key)?.sinceMs ?? lastMs, lastMs, reason, message });
     const atMs = this.clock.monotonicMs();
     const logged = this.logged.get(work);

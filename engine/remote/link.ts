@@ -1,24 +1,24 @@
 /** Questions and answers between a shard and the remote thread. Either may die and start again without the other. */
 
 /** A kind of question. Questions and answers are plain data, and are copied on their way. */
-export interface Service<Question, Answer> {
+export interface Service<Request, Response> {
   readonly name: string;
   /** Never set; it carries the types. */
-  readonly types?: (question: Question) => Answer;
+  readonly types?: (request: Request) => Response;
 }
 
 /** Why a question has no answer: the other side is not there, has started again, or has failed. */
 export class LinkError extends Error {}
 
-export type LinkReply<Answer> = (error: Error | null, answer?: Answer) => void;
+export type LinkReply<Response> = (error: Error | null, response?: Response) => void;
 
 export type LinkMessage =
   | { readonly kind: 'hello' | 'welcome' }
-  | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly question: unknown }
-  | { readonly kind: 'answer'; readonly id: string; readonly failure: string | null; readonly answer: unknown };
+  | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly request: unknown }
+  | { readonly kind: 'answer'; readonly id: string; readonly failure: string | null; readonly response: unknown };
 
 /** Beyond this many unanswered questions, more fail at once: the other side is stuck, or dead and not started again. */
-const mostPending = 10_000;
+const maxPending = 10_000;
 
 /**
  * One end of the link. Its owner passes the messages of the other end to `receive`, in order. Messages to a thread that
@@ -34,7 +34,7 @@ export class Link {
   onConnected: () => void = () => {};
   private readonly send: (message: LinkMessage) => void;
   private readonly life: string;
-  private readonly services = new Map<string, (question: never, reply: LinkReply<unknown>) => void>();
+  private readonly services = new Map<string, (request: never, reply: LinkReply<unknown>) => void>();
   private readonly pending = new Map<string, LinkReply<never>>();
   private askedCount = 0;
   private isOpen = false;
@@ -57,33 +57,33 @@ export class Link {
   }
 
   /** `answer` calls `reply` once, at once or later. */
-  serve<Question, Answer>(
-    service: Service<Question, Answer>,
-    answer: (question: Question, reply: LinkReply<Answer>) => void,
+  serve<Request, Response>(
+    service: Service<Request, Response>,
+    respond: (request: Request, reply: LinkReply<Response>) => void,
   ): void {
-    this.services.set(service.name, answer);
+    this.services.set(service.name, respond);
   }
 
   /** The same for a function that returns a promise. */
-  serveAsync<Question, Answer>(service: Service<Question, Answer>, answer: (question: Question) => Promise<Answer>) {
-    this.serve(service, (question, reply) => void answer(question).then((value) => reply(null, value), reply));
+  serveAsync<Request, Response>(service: Service<Request, Response>, respond: (request: Request) => Promise<Response>) {
+    this.serve(service, (request, reply) => void respond(request).then((value) => reply(null, value), reply));
   }
 
   /** `done` is called once, at once if the other end is not there. There is no time limit. */
-  ask<Question, Answer>(service: Service<Question, Answer>, question: Question, done: LinkReply<Answer>): void {
+  ask<Request, Response>(service: Service<Request, Response>, request: Request, done: LinkReply<Response>): void {
     if (!this.isUp) done(new LinkError('the other thread has not started yet'));
-    else if (this.pending.size >= mostPending) done(new LinkError('the other thread does not answer'));
+    else if (this.pending.size >= maxPending) done(new LinkError('the other thread does not answer'));
     else {
       const id = `${this.life}/${this.askedCount++}`;
       this.pending.set(id, done);
-      this.send({ kind: 'ask', id, service: service.name, question });
+      this.send({ kind: 'ask', id, service: service.name, request });
     }
   }
 
   /** The same as a promise. */
-  call<Question, Answer>(service: Service<Question, Answer>, question: Question): Promise<Answer> {
+  call<Request, Response>(service: Service<Request, Response>, request: Request): Promise<Response> {
     return new Promise((resolve, reject) =>
-      this.ask(service, question, (error, answer) => (error === null ? resolve(answer as Answer) : reject(error))),
+      this.ask(service, request, (error, response) => (error === null ? resolve(response as Response) : reject(error))),
     );
   }
 
@@ -91,11 +91,11 @@ export class Link {
     // Requests that arrive before `open` are dropped. The other end fails them when it gets the `hello` of this one.
     if (!this.isOpen) return;
     if (message.kind === 'ask') {
-      this.answer(message.id, message.service, message.question);
+      this.respond(message.id, message.service, message.request);
     } else if (message.kind === 'answer') {
       const done = this.pending.get(message.id);
       this.pending.delete(message.id);
-      done?.(message.failure === null ? null : new LinkError(message.failure), message.answer as never);
+      done?.(message.failure === null ? null : new LinkError(message.failure), message.response as never);
     } else if (message.kind === 'hello' || !this.isUp) {
       if (message.kind === 'hello') this.send({ kind: 'welcome' });
       this.fail('the other thread has started again');
@@ -117,11 +117,11 @@ export class Link {
     for (const done of lost) done(new LinkError(reason));
   }
 
-  private answer(id: string, service: string, question: unknown): void {
-    const reply: LinkReply<unknown> = (error, answer) =>
-      this.send({ kind: 'answer', id, failure: error?.message ?? null, answer });
-    const answer = this.services.get(service);
-    if (answer === undefined) reply(new LinkError(`nothing serves ${service}`));
-    else answer(question as never, reply);
+  private respond(id: string, service: string, request: unknown): void {
+    const reply: LinkReply<unknown> = (error, response) =>
+      this.send({ kind: 'answer', id, failure: error?.message ?? null, response });
+    const respond = this.services.get(service);
+    if (respond === undefined) reply(new LinkError(`nothing serves ${service}`));
+    else respond(request as never, reply);
   }
 }

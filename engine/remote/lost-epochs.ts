@@ -1,6 +1,6 @@
 import type { EpochStart } from '../log/epoch-checkpoint.ts';
 import { epochsBetween } from './lineage.ts';
-import type { PartitionCatalogue } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalogue.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 
@@ -11,15 +11,15 @@ type KnownEpochs = Pick<LogView, 'epochs' | 'logStartOffset' | 'localLogStartOff
  * missing or damaged rebuilds only the epochs on disk, and would take its tiered segments for those of another history.
  * Where the tier has several histories, the one with the later epoch has replaced the others.
  */
-export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: KnownEpochs): EpochStart[] {
+export function lostEpochs(catalog: PartitionCatalog | undefined, view: KnownEpochs): EpochStart[] {
   const { logStartOffset, localLogStartOffset, epochs } = view;
-  if (catalogue === undefined) return [];
+  if (catalog === undefined) return [];
   // A follower with no records on disk has no epoch at all.
   const first = epochs[0] ?? { epoch: Number.POSITIVE_INFINITY, startOffset: localLogStartOffset };
   const found: EpochStart[] = [];
   let lastEpoch = first.epoch;
   for (let nextOffset = Math.min(first.startOffset, localLogStartOffset); nextOffset > logStartOffset; ) {
-    const entry = epochBefore(catalogue, nextOffset, lastEpoch);
+    const entry = epochBefore(catalog, nextOffset, lastEpoch);
     if (entry === undefined) break;
     if (found.at(-1)?.epoch === entry.epoch) found.pop();
     nextOffset = Math.max(entry.startOffset, logStartOffset);
@@ -30,15 +30,15 @@ export function lostEpochs(catalogue: PartitionCatalogue | undefined, view: Know
 }
 
 /** The log with its lost epochs, for reads. The log itself gets them back only on a leader, in its next round. */
-export function withLostEpochs<Log extends KnownEpochs>(catalogue: PartitionCatalogue | undefined, log: Log): Log {
-  const lost = lostEpochs(catalogue, log);
+export function withLostEpochs<Log extends KnownEpochs>(catalog: PartitionCatalog | undefined, log: Log): Log {
+  const lost = lostEpochs(catalog, log);
   const last = lost.at(-1);
   if (last === undefined) return log;
   return { ...log, epochs: [...lost, ...log.epochs.filter(({ epoch }) => epoch > last.epoch)] };
 }
 
 /** The latest epoch up to `lastEpoch` that has the record before `nextOffset`, and how far back the tier has it. */
-function epochBefore({ segments }: PartitionCatalogue, nextOffset: number, lastEpoch: number): EpochStart | undefined {
+function epochBefore({ segments }: PartitionCatalog, nextOffset: number, lastEpoch: number): EpochStart | undefined {
   let epoch = -1;
   let startOffset = nextOffset;
   // From the last segment back, so that one pass follows an epoch through all of its segments.

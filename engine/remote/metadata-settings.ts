@@ -15,12 +15,12 @@ const segmentBytes = 16 * 1024 * 1024;
 
 /** Throws ConfigError. */
 export function metadataSettings({ values, originals }: BrokerConfig): MetadataSettings {
-  const whole = (name: string, least: number): number | undefined => {
+  const whole = (name: string, min: number): number | undefined => {
     const key = `${values.text('remote.log.metadata.manager.impl.prefix')}remote.log.metadata.${name}`;
     const text = originals.get(key)?.trim();
     if (text === undefined) return undefined;
-    if (/^-?\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
-    throw new ConfigError(`Invalid value ${text} for configuration ${key}: Value must be a number, at least ${least}`);
+    if (/^-?\d{1,15}$/.test(text) && Number(text) >= min) return Number(text);
+    throw new ConfigError(`Invalid value ${text} for configuration ${key}: Value must be a number, at least ${min}`);
   };
   const partitionCount = whole('topic.num.partitions', 1) ?? 50;
   const givenFactor = whole('topic.replication.factor', 1);

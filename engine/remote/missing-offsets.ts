@@ -1,6 +1,6 @@
 /** Finds records below the local log start that `__remote_log_metadata` neither lists nor knows to be deleted. */
 import type { Lineage } from './lineage.ts';
-import type { PartitionCatalogue } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalogue.ts';
 
 export interface InclusiveRange {
   readonly startOffset: number;
@@ -38,13 +38,13 @@ export function withRange(ranges: readonly InclusiveRange[], added: InclusiveRan
 
 /** The ranges from `fromOffset` to the local log start that no finished segment of the log's history covers. */
 export function missingRanges(
-  catalogue: PartitionCatalogue | undefined,
+  catalog: PartitionCatalog | undefined,
   log: TieredLog,
   fromOffset: number,
 ): InclusiveRange[] {
   const missing: InclusiveRange[] = [];
   for (let offset = fromOffset; offset < log.localLogStartOffset; ) {
-    const found = catalogue?.next(offset, log);
+    const found = catalog?.next(offset, log);
     const nextOffset = Math.min(found?.segment.startOffset ?? Number.POSITIVE_INFINITY, log.localLogStartOffset);
     if (nextOffset > offset) missing.push({ startOffset: offset, endOffset: nextOffset - 1 });
     offset = found === undefined ? nextOffset : found.endOffset + 1;

@@ -19,9 +19,9 @@ export type SegmentChange = Pick<RemoteSegment, 'state' | 'customMetadata' | 'br
 
 /**
  * The segments of one partition in the tier. They may overlap, because each replica begins its segments at other
- * offsets. Only `Catalogue.replay` changes it.
+ * offsets. Only `Catalog.replay` changes it.
  */
-export class PartitionCatalogue {
+export class PartitionCatalog {
   readonly partition: TieredPartition;
   /** By start offset. */
   private readonly sorted: ListedSegment[] = [];

@@ -115,13 +115,13 @@ export class ReplicaTask {
   }
 
   private logStartFor(view: services.LogView, { localOnlyBytes }: Backlog): number {
-    const catalogue = this.parts.metadata.partition(this.partition);
+    const catalog = this.parts.metadata.partition(this.partition);
     // An earlier leader may have deleted segments. The mere absence of a segment never moves the log start.
     const proven = this.parts.metadata.provenLogStart(this.partition, view.logStartOffset);
-    const start = Math.min(proven, firstReadableOffset(catalogue, view));
-    if (catalogue === undefined || start > view.logStartOffset) return start;
-    const throughOffset = tieredThrough(catalogue, view);
-    return retainedFrom(catalogue, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
+    const start = Math.min(proven, firstReadableOffset(catalog, view));
+    if (catalog === undefined || start > view.logStartOffset) return start;
+    const throughOffset = tieredThrough(catalog, view);
+    return retainedFrom(catalog, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
   }
 
   private reportMissing(view: services.LogView): InclusiveRange[] {
@@ -134,9 +134,9 @@ export class ReplicaTask {
   }
 
   private doomed(view: services.LogView, missing: readonly InclusiveRange[]): ListedSegment[] {
-    const catalogue = this.parts.metadata.partition(this.partition);
+    const catalog = this.parts.metadata.partition(this.partition);
     const nowMs = this.parts.clock.monotonicMs();
-    const dangling = (catalogue?.segments ?? []).filter(
+    const dangling = (catalog?.segments ?? []).filter(
       ({ state, segmentId }) => state === segmentState.copyStarted && segmentId !== this.attempt.current?.segmentId,
     );
     const sinceMs = new Map(dangling.map(({ segmentId }) => [segmentId, this.danglingSinceMs.get(segmentId) ?? nowMs]));
@@ -146,7 +146,7 @@ export class ReplicaTask {
     const abandoned = dangling.filter(
       (segment) => nowMs - sinceMs.get(segment.segmentId)! >= graceMs(this.parts) && !mayBeNeeded(segment),
     );
-    return catalogue === undefined ? [] : [...unneededSegments(catalogue, view), ...abandoned];
+    return catalog === undefined ? [] : [...unneededSegments(catalog, view), ...abandoned];
   }
 
   private measure(
@@ -155,16 +155,16 @@ export class ReplicaTask {
     doomed: readonly ListedSegment[],
     missing: readonly InclusiveRange[],
   ): void {
-    const catalogue = this.parts.metadata.partition(this.partition);
+    const catalog = this.parts.metadata.partition(this.partition);
     const { isCopyDisabled } = view.rules;
     this.gauges = {
       copyLagBytes: isCopyDisabled ? 0 : backlog.sealedBytes,
       copyLagSegments: isCopyDisabled ? 0 : backlog.segmentCount,
       deleteLagBytes: doomed.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       deleteLagSegments: doomed.length,
-      sizeBytes: catalogue?.sizeBytes ?? 0,
+      sizeBytes: catalog?.sizeBytes ?? 0,
       unlistedOffsets: missing.reduce((sum, { startOffset, endOffset }) => sum + endOffset + 1 - startOffset, 0),
-      segmentCount: catalogue?.segments.length ?? 0,
+      segmentCount: catalog?.segments.length ?? 0,
     };
   }
 }

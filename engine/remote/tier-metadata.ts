@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause } from '../base/pause.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
-import { Catalogue } from './catalogue.ts';
+import { Catalog } from './catalogue.ts';
 import type { TierHealth } from './health.ts';
 import {
   decodeRemoteEvent,
@@ -13,7 +13,7 @@ import {
 } from './metadata-records.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from './metadata-topic.ts';
 import { provenLogStart } from './missing-offsets.ts';
-import type { PartitionCatalogue } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalogue.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
 /** The catalogue is not loaded, or is behind. Trying again later helps. */
@@ -50,7 +50,7 @@ type PartitionName = Omit<TieredPartition, 'topic'>;
  */
 export class TierMetadata {
   private readonly options: TierMetadataOptions;
-  private loaded = new Catalogue();
+  private loaded = new Catalog();
   /** For each partition of the topic: the next offset to read, and the end when loading began. */
   private positions: number[] = [];
   private endsAtStart: number[] = [];
@@ -68,19 +68,19 @@ export class TierMetadata {
   }
 
   /** Throws TierNotReady. */
-  get catalogue(): Catalogue {
+  get catalog(): Catalog {
     if (!this.isLoaded) throw new TierNotReady(`${remoteMetadataTopic} is not loaded yet`);
     return this.loaded;
   }
 
   /** Undefined if the partition has no segments in the tier. Throws TierNotReady. */
-  partition(partition: PartitionName): PartitionCatalogue | undefined {
-    return this.catalogue.of(partition);
+  partition(partition: PartitionName): PartitionCatalog | undefined {
+    return this.catalog.of(partition);
   }
 
   /** The offset from which the log must be readable: below it, segments were deleted. Throws TierNotReady. */
   provenLogStart(partition: PartitionName, logStartOffset: number): number {
-    return provenLogStart(this.catalogue.deletedRanges(partition), logStartOffset);
+    return provenLogStart(this.catalog.deletedRanges(partition), logStartOffset);
   }
 
   /** The partition of the topic that has the events of `partition`. */
@@ -174,7 +174,7 @@ export class TierMetadata {
     const fits = (position: number, at: number): boolean => position >= starts[at] && position <= ends[at];
     if (this.positions.length === length && this.positions.every(fits)) return;
     this.isLoaded = false;
-    this.loaded = new Catalogue();
+    this.loaded = new Catalog();
     this.positions = starts;
     this.endsAtStart = ends;
   }

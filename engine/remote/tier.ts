@@ -167,7 +167,7 @@ export class Tier {
 
   private async sweep(ledMetadataPartitions: readonly number[]): Promise<void> {
     const isOther = (partition: TieredPartition): boolean => !this.tasks.has(tieredKey(partition));
-    const others = [...this.parts.metadata.catalogue.partitions()].map(({ partition }) => partition).filter(isOther);
+    const others = [...this.parts.metadata.catalog.partitions()].map(({ partition }) => partition).filter(isOther);
     for (const partition of await this.sweeper.find(this.links[0], others, ledMetadataPartitions)) {
       this.work(partition, () => (isOther(partition) ? this.sweeper.empty(partition) : undefined));
     }

@@ -79,7 +79,7 @@ export class Trimmer {
   private measure(): void {
     const { metadata } = this.parts;
     this.usage = new Map();
-    for (const { partition, segments } of metadata.catalogue.partitions()) {
+    for (const { partition, segments } of metadata.catalog.partitions()) {
       const home = metadata.homeOf(partition);
       const usage = this.usage.get(home) ?? { segmentCount: 0, firstNeededOffset: Number.POSITIVE_INFINITY };
       this.usage.set(home, usage);

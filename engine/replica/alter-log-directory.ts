@@ -13,16 +13,16 @@ export function alterLogDirectory(
   topic: string,
   partition: number,
   directory: number,
-  answer: (code: number) => void,
+  respond: (code: number) => void,
 ): void {
   const isOnline = replicas.directories[directory]?.disk.isOnline() === true;
-  if (isTooLongForFuture(topic, partition)) answer(errorCode.INVALID_TOPIC_EXCEPTION);
-  else if (!isOnline) answer(errorCode.KAFKA_STORAGE_ERROR);
-  else if (replicas.choice.isCordoned(directory)) answer(errorCode.INVALID_REPLICA_ASSIGNMENT);
+  if (isTooLongForFuture(topic, partition)) respond(errorCode.INVALID_TOPIC_EXCEPTION);
+  else if (!isOnline) respond(errorCode.KAFKA_STORAGE_ERROR);
+  else if (replicas.choice.isCordoned(directory)) respond(errorCode.INVALID_REPLICA_ASSIGNMENT);
   else {
     const found = find(replicas, topic, partition, directory);
-    if (typeof found === 'number') answer(found);
-    else found.whenOpen(() => moveInTurn(replicas, found, directory, answer));
+    if (typeof found === 'number') respond(found);
+    else found.whenOpen(() => moveInTurn(replicas, found, directory, respond));
   }
 }
 
@@ -42,12 +42,12 @@ function moveInTurn(
   replicas: ShardReplicas,
   partition: Partition,
   directory: number,
-  answer: (code: number) => void,
+  respond: (code: number) => void,
 ): void {
   replicas.names.run(partition.name, (release) => {
     moveTo(replicas, partition, directory, (code) => {
       release();
-      answer(code);
+      respond(code);
     });
   });
 }

@@ -188,7 +188,7 @@ export class AppendQueue {
     append.logAppendTimeMs = validation.isLogAppendTime ? result.maxTimestampMs : -1;
     const verdict = log.checkProducer(bytes, from, append.origin, append.transactionVersion);
     if (verdict === 'duplicate') {
-      this.answerDuplicate(append);
+      this.respondToDuplicate(append);
       return;
     }
     if (verdict !== 'ok') {
@@ -199,7 +199,7 @@ export class AppendQueue {
       append.fail(errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return;
     }
-    const refused = batchIsTransactional(bytes, from) && !isMarker(append) ? this.transactionRefusal(append) : 0;
+    const refused = batchIsTransactional(bytes, from) && !isMarker(append) ? this.transactionError(append) : 0;
     if (refused !== 0) {
       this.refuse(append, refused);
       return;
@@ -223,7 +223,7 @@ export class AppendQueue {
    * node led, its markers were copied, and the time when they were written is unknown. Then the batch must be verified
    * again.
    */
-  private transactionRefusal({ bytes, from, verifiedAtMs }: Append): number {
+  private transactionError({ bytes, from, verifiedAtMs }: Append): number {
     const entry = this.target.log.producers.entryOf(readProducerKey(bytes, from + batchLayout.producerId));
     if (entry !== undefined && entry.currentTxnFirstOffset >= 0) return 0;
     if (verifiedAtMs <= (entry?.endedAtMs ?? 0)) return errorCode.INVALID_TXN_STATE;
@@ -239,7 +239,7 @@ export class AppendQueue {
    * Answers for a batch that is already in the log or staged. If its first copy is still being written, the answer
    * waits for that.
    */
-  private answerDuplicate(append: Append): void {
+  private respondToDuplicate(append: Append): void {
     const { producers } = this.target.log;
     append.baseOffset = producers.duplicateBaseOffset;
     append.endOffset = producers.duplicateLastOffset + 1;

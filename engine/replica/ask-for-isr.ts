@@ -25,12 +25,12 @@ export function askForIsr(partition: IsrHolder, host: ReplicaHost, changed: () =
       return change === null ? null : { ...change, topicId, partition: index };
     },
     (asked, result) => {
-      if (isCurrent()) answered(partition.name, leadership, host, asked, result, changed);
+      if (isCurrent()) onResponse(partition.name, leadership, host, asked, result, changed);
     },
   );
 }
 
-function answered(
+function onResponse(
   name: string,
   leadership: Leadership,
   { replication }: ReplicaHost,

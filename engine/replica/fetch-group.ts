@@ -11,7 +11,7 @@ import { type FileSender, PartitionReads } from './partition-read.ts';
 import type { Watch } from './watches.ts';
 
 /** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
-const mostReadable = 0x7fff_ffff;
+const maxReadable = 0x7fff_ffff;
 
 const noWatches: readonly Watch[] = [];
 
@@ -58,7 +58,7 @@ export class FetchGroup {
   }
 
   /** An entry has an error, a divergence or records from tiered storage, so the fetch must not wait. */
-  get mustAnswer(): boolean {
+  get mustRespond(): boolean {
     return this.hasUrgentEntry || this.reads.hasFailed;
   }
 
@@ -157,7 +157,7 @@ export class FetchGroup {
       const page = partition === undefined ? null : evaluateEntry(this.words, at, partition, this.reader);
       // A page does not grow, so a fetch with min_bytes has nothing to wait for.
       if (page !== null || mustTell(this.words, at)) this.hasUrgentEntry = true;
-      this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, mostReadable);
+      this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, maxReadable);
     }
   }
 

@@ -113,7 +113,7 @@ export class FetcherSession {
   }
 
   /** A leader that has no room for sessions answers with 0. Then each request names everything. */
-  answered(sessionId: number): void {
+  onResponse(sessionId: number): void {
     this.id = sessionId;
     if (sessionId === 0) this.epoch = 0;
     else this.epoch = this.epoch === 0x7fffffff ? 1 : this.epoch + 1;

@@ -210,9 +210,9 @@ export class Fetcher {
     const settings = this.options.settings();
     const body = this.session.request(asked, settings, this.options.brokerEpoch());
     const { maxWaitMs, timeoutMs } = settings;
-    this.send('fetch', apiKey.Fetch, fetchVersion, body, Math.max(timeoutMs, maxWaitMs + 1000), (answer) => {
+    this.send('fetch', apiKey.Fetch, fetchVersion, body, Math.max(timeoutMs, maxWaitMs + 1000), (result) => {
       const response =
-        answer === null ? null : nullWhereBroken(() => decodeFetchResponse(new Reader(answer), fetchVersion));
+        result === null ? null : nullWhereBroken(() => decodeFetchResponse(new Reader(result), fetchVersion));
       if (response === null) this.failed();
       else this.fetched(response);
     });
@@ -224,16 +224,16 @@ export class Fetcher {
     version: number,
     body: Uint8Array,
     timeoutMs: number,
-    answered: (answer: Uint8Array | null) => void,
+    onResponse: (response: Uint8Array | null) => void,
   ): void {
     this.inFlight = what;
     this.requestNumber += 1;
     const number = this.requestNumber;
-    this.options.connection.send(key, version, body, timeoutMs, (answer) => {
+    this.options.connection.send(key, version, body, timeoutMs, (response) => {
       if (this.isClosed || number !== this.requestNumber) return;
       this.inFlight = 'nothing';
       this.mayInterrupt = true;
-      answered(answer);
+      onResponse(response);
     });
   }
 
@@ -258,7 +258,7 @@ export class Fetcher {
       else this.pump();
       return;
     }
-    this.session.answered(response.sessionId);
+    this.session.onResponse(response.sessionId);
     const copies = this.beginCopies();
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
@@ -357,8 +357,8 @@ export class Fetcher {
   private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {
     const asked = askForOffsets(this.options.nodeId, entries, state);
     const { timeoutMs } = this.options.settings();
-    this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (answer) => {
-      const offsets = answer === null ? null : asked.read(answer);
+    this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (response) => {
+      const offsets = response === null ? null : asked.read(response);
       if (offsets === null) {
         // A leader before Apache Kafka 4.2 closes the connection at this question.
         if (state === 'needsTierEnd') for (const entry of entries) entry.state = 'needsLocalStart';

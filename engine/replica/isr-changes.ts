@@ -23,7 +23,7 @@ export interface IsrChangesOptions {
   readonly clock: Clock;
   brokerEpoch(): number;
   /** Sends an AlterPartition to the active controller; null: no answer came. */
-  send(version: number, body: Uint8Array, answered: (answer: Uint8Array | null) => void): void;
+  send(version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void;
 }
 
 interface Wish {
@@ -34,7 +34,7 @@ interface Wish {
 const alterPartitionVersion = 3;
 const retryMs = 50;
 /** The most partitions in one request: each takes some 30 bytes, and a request must fit a chunk between threads. */
-const mostAtOnce = 4096;
+const maxConcurrent = 4096;
 
 /** After these codes the controller's decision is final; after any other the change is asked for again. */
 const finalCodes: ReadonlySet<number> = new Set([
@@ -78,7 +78,7 @@ export class IsrChanges {
   private send(): void {
     const asked: { readonly wish: Wish; readonly change: IsrChange }[] = [];
     let next = 0;
-    for (; next < this.wishes.length && asked.length < mostAtOnce; next++) {
+    for (; next < this.wishes.length && asked.length < maxConcurrent; next++) {
       const wish = this.wishes[next]!;
       const change = wish.current();
       if (change !== null) asked.push({ wish, change });
@@ -88,13 +88,13 @@ export class IsrChanges {
     this.isBusy = true;
     const writer = new Writer();
     encodeAlterPartitionRequest(writer, this.requestOf(asked.map(({ change }) => change)), alterPartitionVersion);
-    this.options.send(alterPartitionVersion, writer.toBytes(), (answer) => {
+    this.options.send(alterPartitionVersion, writer.toBytes(), (result) => {
       this.isBusy = false;
       // A broken answer counts as none: the changes are asked for again.
       const response =
-        answer === null
+        result === null
           ? null
-          : nullWhereBroken(() => decodeAlterPartitionResponse(new Reader(answer), alterPartitionVersion));
+          : nullWhereBroken(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
       const results = response === null || response.errorCode !== 0 ? new Map() : resultsOf(response);
       let hasFailed = false;
       for (const { wish, change } of asked) {

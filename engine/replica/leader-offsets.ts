@@ -18,12 +18,12 @@ export interface LeaderOffset {
   readonly leaderEpoch: number;
 }
 
-export interface OffsetsQuestion {
+export interface OffsetsRequest {
   readonly key: number;
   readonly version: number;
   readonly body: Uint8Array;
   /** Null: the answer is broken. A partition may be missing in it. */
-  read(answer: Uint8Array): Map<FollowedEntry, LeaderOffset> | null;
+  read(response: Uint8Array): Map<FollowedEntry, LeaderOffset> | null;
 }
 
 /**
@@ -34,7 +34,7 @@ export function askForOffsets(
   nodeId: NodeId,
   entries: readonly FollowedEntry[],
   what: keyof typeof place | 'needsEpoch',
-): OffsetsQuestion {
+): OffsetsRequest {
   const byTopic = [...Map.groupBy(entries, ({ followed }) => followed.topic)];
   const byName = new Map(entries.map((entry) => [`${entry.followed.topic}-${entry.followed.partition}`, entry]));
   const writer = new Writer();
@@ -46,7 +46,7 @@ export function askForOffsets(
       }),
     }));
     encodeOffsetForLeaderEpochRequest(writer, { replicaId: nodeId, topics }, epochEndVersion);
-    const read = (answer: Uint8Array) => readEpochEnds(answer, byName);
+    const read = (response: Uint8Array) => readEpochEnds(response, byName);
     return { key: apiKey.OffsetForLeaderEpoch, version: epochEndVersion, body: writer.toBytes(), read };
   }
   // Older leaders do not have the later version, and it is needed only for this question.
@@ -58,12 +58,12 @@ export function askForOffsets(
     }),
   }));
   encodeListOffsetsRequest(writer, { replicaId: nodeId, isolationLevel: 0, topics }, version);
-  const read = (answer: Uint8Array) => readOffsets(answer, version, byName);
+  const read = (response: Uint8Array) => readOffsets(response, version, byName);
   return { key: apiKey.ListOffsets, version, body: writer.toBytes(), read };
 }
 
-function readOffsets(answer: Uint8Array, version: number, byName: ReadonlyMap<string, FollowedEntry>) {
-  const response = nullWhereBroken(() => decodeListOffsetsResponse(new Reader(answer), version));
+function readOffsets(result: Uint8Array, version: number, byName: ReadonlyMap<string, FollowedEntry>) {
+  const response = nullWhereBroken(() => decodeListOffsetsResponse(new Reader(result), version));
   if (response === null) return null;
   const offsets = new Map<FollowedEntry, LeaderOffset>();
   for (const { name, partitions } of response.topics) {
@@ -75,8 +75,8 @@ function readOffsets(answer: Uint8Array, version: number, byName: ReadonlyMap<st
   return offsets;
 }
 
-function readEpochEnds(answer: Uint8Array, byName: ReadonlyMap<string, FollowedEntry>) {
-  const response = nullWhereBroken(() => decodeOffsetForLeaderEpochResponse(new Reader(answer), epochEndVersion));
+function readEpochEnds(result: Uint8Array, byName: ReadonlyMap<string, FollowedEntry>) {
+  const response = nullWhereBroken(() => decodeOffsetForLeaderEpochResponse(new Reader(result), epochEndVersion));
   if (response === null) return null;
   const offsets = new Map<FollowedEntry, LeaderOffset>();
   for (const { topic, partitions } of response.topics) {

@@ -14,7 +14,7 @@ import type { Partition } from './partition.ts';
 import { copyVisible, partOf, type TierPage } from './tier.ts';
 
 /** How often a look-up is repeated because a segment was replaced before the read. */
-const mostTries = 4;
+const maxAttempts = 4;
 
 /** In place of a chunk: the records are sent from their file. */
 export const lentChunk = -0x80000000;
@@ -55,7 +55,7 @@ export class PartitionReads {
   }
 
   /** Reads the entry at `at` up to its budget. */
-  readOne(at: number, partition: Partition, finished: () => void, tries = mostTries): void {
+  readOne(at: number, partition: Partition, finished: () => void, tries = maxAttempts): void {
     const { words, memory } = this;
     // Budgets come from an earlier look; the answer contains the state at the time of the read.
     const page = evaluateEntry(this.words, at, partition, this.reader);
@@ -109,9 +109,9 @@ export class PartitionReads {
     });
   }
 
-  private readPage(at: number, partition: Partition, page: TierPage, offset: number, most: number, minOne: boolean) {
+  private readPage(at: number, partition: Partition, page: TierPage, offset: number, max: number, minOne: boolean) {
     const { memory, words } = this;
-    const part = partOf(page, offset, most, minOne);
+    const part = partOf(page, offset, max, minOne);
     const { length } = part.bytes;
     if (length > memory.largestBatchBytes) failEntry(words, at, errorCode.MESSAGE_TOO_LARGE);
     if (length === 0 || length > memory.largestBatchBytes || this.isCancelled) return;

@@ -65,7 +65,7 @@ export class Partition implements AppendTarget {
   private delayedRecords: PartitionDelays | null = null;
   private nextAssignment: Assignment | null = null;
   /** 0, or why the partition takes no requests: its directory is offline, or the partition is gone. */
-  private refusal = 0;
+  private errorCode = 0;
   private hasLostRecords = false;
 
   constructor(identity: PartitionIdentity, host: ReplicaHost, runtime: PartitionRuntime, inherited?: InheritedState) {
@@ -138,7 +138,7 @@ export class Partition implements AppendTarget {
   }
 
   get isOnline(): boolean {
-    return this.openLog !== undefined && this.refusal === 0;
+    return this.openLog !== undefined && this.errorCode === 0;
   }
 
   /** This node was just elected and may not know all that was committed before: consumers are not told the end. */
@@ -183,7 +183,7 @@ export class Partition implements AppendTarget {
     // Even if nothing was deleted here, the response needs the log start offsets of the followers.
     this.rest.rouse();
     this.host.writeCheckpoints('log-starts', () => {
-      if (this.refused() !== 0) done(this.refusal, -1);
+      if (this.refused() !== 0) done(this.errorCode, -1);
       else this.replication.awaitDeletion(offset, timeoutMs, done);
     });
   }
@@ -203,11 +203,11 @@ export class Partition implements AppendTarget {
   }
 
   /** The log is open, or could not be opened: then every request gets the code `refusal`. */
-  opened(log: PartitionLog | undefined, refusal: number, disk?: Disk): void {
+  opened(log: PartitionLog | undefined, errorCode: number, disk?: Disk): void {
     this.openLog = log;
     this.logDisk = disk;
     // The partition may have been removed while its log was being opened.
-    if (this.refusal === 0) this.refusal = refusal;
+    if (this.errorCode === 0) this.errorCode = errorCode;
     if (log !== undefined) {
       this.publisher.begin(log);
       const change = this.configureLog(log);
@@ -321,8 +321,8 @@ export class Partition implements AppendTarget {
 
   /** 0, or the code that every request gets. Any thread may have taken the directory offline. */
   private refused(): number {
-    if (this.refusal === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
-    return this.refusal;
+    if (this.errorCode === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+    return this.errorCode;
   }
 
   /** Checks whether the directory went offline, so that waiting requests are answered at once. */
@@ -346,12 +346,12 @@ export class Partition implements AppendTarget {
       this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       return;
     }
-    this.replication.written(appends, this.refusal);
+    this.replication.written(appends, this.errorCode);
   }
 
   /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
   readFailed(error: Error): number {
-    return this.published.isForgotten ? this.refusal : this.readFailures.codeOf(error);
+    return this.published.isForgotten ? this.errorCode : this.readFailures.codeOf(error);
   }
 
   /** The topic's configuration changed. */
@@ -423,8 +423,8 @@ export class Partition implements AppendTarget {
 
   /** From now on every request is answered with `code`. */
   goOffline(code: number): void {
-    if (this.refusal !== 0) return;
-    this.refusal = code;
+    if (this.errorCode !== 0) return;
+    this.errorCode = code;
     this.replication.failWaiting(code);
     this.wakeWatches();
   }

@@ -16,7 +16,7 @@ import { Append } from './append.ts';
 import { holdStill } from './hold-still.ts';
 import type { Partition } from './partition.ts';
 
-type Done = (answer: RestoreBatchesResponse) => void;
+type Done = (response: RestoreBatchesResponse) => void;
 
 /** How long an empty log may take to end what it is doing. */
 const holdMs = 1000;
@@ -31,12 +31,12 @@ export function consumerError({ restoreSource }: Partition): number {
 /** Answers when the replicas in sync have the whole log, whether this step has added to it or not. */
 export function restoreStep(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const completed = (_tag: number, code: number): void =>
-    done(code === 0 ? answerOf(partition, wait.endOffset) : restoreError(code));
+    done(code === 0 ? responseOf(partition, wait.endOffset) : restoreError(code));
   const wait = new Append(emptyBytes, 0, 0, -1, { written: () => {}, completed }, 0, Math.max(step.timeoutMs, 0));
   wait.origin = 'replication';
-  const refusal = refusalOf(partition, step, wait);
-  if (refusal !== null) {
-    done(refusal);
+  const error = errorOf(partition, step, wait);
+  if (error !== null) {
+    done(error);
     return;
   }
   const { log } = partition;
@@ -60,13 +60,13 @@ export function restoreStep(partition: Partition, step: RestoreBatchesRequest, d
   log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }
 
-function answerOf({ leadership, rest }: Partition, endOffset: number): RestoreBatchesResponse {
+function responseOf({ leadership, rest }: Partition, endOffset: number): RestoreBatchesResponse {
   rest.rouse();
   const isBehind = (id: number): boolean => (leadership?.followers.get(id)?.endOffset ?? endOffset) < endOffset;
   return { errorCode: 0, errorMessage: null, endOffset, isReplicated: leadership?.maximalIsr.some(isBehind) !== true };
 }
 
-function refusalOf(
+function errorOf(
   partition: Partition,
   { source, topic }: RestoreBatchesRequest,
   wait: Append,

@@ -64,7 +64,7 @@ export class SharedTable {
   /** Makes one more segment, all zero. */
   grow(): { index: number; buffer: SharedArrayBuffer } {
     const index = this.segments.length;
-    assert(index < tableLimits.mostSegments, 'table: too many segments');
+    assert(index < tableLimits.maxSegments, 'table: too many segments');
     const buffer = new SharedArrayBuffer(this.rowsPerSegment * this.rowWords * 4);
     this.addSegment(index, buffer);
     return { index, buffer };

@@ -24,15 +24,15 @@ export function askApiVersions(
   version: number,
   softwareVersion: string,
   timeoutMs: number,
-  answered: (response: ApiVersionsResponse | null) => void,
+  onResponse: (response: ApiVersionsResponse | null) => void,
 ): void {
   const writer = new Writer();
   const request = { clientSoftwareName: 'millrace', clientSoftwareVersion: softwareVersion };
   encodeApiVersionsRequest(writer, request, version);
-  node.send(apiKey.ApiVersions, version, writer.toBytes(), timeoutMs, (answer) => {
+  node.send(apiKey.ApiVersions, version, writer.toBytes(), timeoutMs, (result) => {
     const response =
-      answer === null ? null : nullWhereBroken(() => decodeApiVersionsResponse(new Reader(answer), version));
-    answered(response?.errorCode === errorCode.NONE ? response : null);
+      result === null ? null : nullWhereBroken(() => decodeApiVersionsResponse(new Reader(result), version));
+    onResponse(response?.errorCode === errorCode.NONE ? response : null);
   });
 }
 

@@ -8,7 +8,7 @@ import { FrameAssembler } from '../protocol/frame-assembler.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';
 import { requestHead } from '../protocol/request-head.ts';
-import { LostConnection, type RpcLogIn } from './rpc-log-in.ts';
+import { LostConnection, type RpcAuthentication } from './rpc-log-in.ts';
 
 export interface RpcClientOptions {
   /** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
@@ -21,25 +21,25 @@ export interface RpcClientOptions {
    * Answers up to this size share one buffer, and each is valid until the next one comes. This is for callers that send
    * a request only when they are done with the last answer. Default 0: each answer has a buffer of its own.
    */
-  readonly keptAnswerBytes?: number;
+  readonly keptResponseBytes?: number;
   /** For nodes that ask for a log-in with SASL. */
-  readonly logIn?: RpcLogIn | undefined;
+  readonly authentication?: RpcAuthentication | undefined;
 }
 
 /**
  * The response's body without header. Null: there was no answer, and the peer may or may not have carried out the
  * request.
  */
-export type OnResponse = (answer: Uint8Array | null) => void;
+export type OnResponse = (response: Uint8Array | null) => void;
 
 interface Call {
   readonly apiKey: number;
   readonly version: number;
   readonly body: Uint8Array;
-  readonly answered: OnResponse;
+  readonly onResponse: OnResponse;
   readonly timer: Timer;
   /** The call is part of a log-in, so its answer does not mean that the connection is ready. */
-  readonly isOfLogIn?: boolean;
+  readonly isAuthenticationRequest?: boolean;
 }
 
 /**
@@ -69,15 +69,15 @@ export class RpcClient implements RequestSender {
    * drops or is refused, the response is too large or belongs to another request, or `timeoutMs` passes. A time-out
    * ends the connection and all requests behind this one, because answers come in order.
    */
-  send(apiKey: number, version: number, body: Uint8Array, timeoutMs: number, answered: OnResponse): void {
+  send(apiKey: number, version: number, body: Uint8Array, timeoutMs: number, onResponse: OnResponse): void {
     const { clock } = this.#options;
     const isFull = this.#queue.size + (this.#connection?.size ?? 0) >= rpcLimits.pendingRequests;
     if (this.#isClosed || isFull) {
-      clock.schedule(0, () => answered(null));
+      clock.schedule(0, () => onResponse(null));
       return;
     }
     const timer = clock.schedule(timeoutMs, () => this.#timedOut(call));
-    const call: Call = { apiKey, version, body, answered, timer };
+    const call: Call = { apiKey, version, body, onResponse, timer };
     if (this.#connection?.isOpen === true) {
       this.#connection.send(call);
       return;
@@ -105,10 +105,10 @@ export class RpcClient implements RequestSender {
         this.#setUpLimit?.cancel();
         for (const call of this.#takeQueue()) connection.send(call);
       },
-      answered: (call, answer) => {
+      onResponse: (call, response) => {
         this.#failures = 0;
         call.timer.cancel();
-        call.answered(answer);
+        call.onResponse(response);
       },
       lost: () => this.#lost(connection),
     });
@@ -143,7 +143,7 @@ export class RpcClient implements RequestSender {
 
   #timedOut(call: Call): void {
     if (this.#queue.delete(call)) {
-      call.answered(null);
+      call.onResponse(null);
       return;
     }
     const connection = this.#connection;
@@ -160,7 +160,7 @@ export class RpcClient implements RequestSender {
 
   #giveUp(calls: readonly Call[]): void {
     for (const call of calls) call.timer.cancel();
-    for (const call of calls) call.answered(null);
+    for (const call of calls) call.onResponse(null);
   }
 }
 
@@ -169,7 +169,7 @@ const longestTimerMs = 2 ** 31 - 1;
 
 interface ConnectionEvents {
   opened(): void;
-  answered(call: Call, answer: Uint8Array): void;
+  onResponse(call: Call, response: Uint8Array): void;
   lost(): void;
 }
 
@@ -192,7 +192,7 @@ class Connection implements TransportEvents {
     this.#options = options;
     this.#events = events;
     this.#frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.#received(frame), {
-      keptBytes: options.keptAnswerBytes,
+      keptBytes: options.keptResponseBytes,
       // Without an open request incoming bytes are no answer, and the last answer may still be in use.
       isExpected: () => this.#pending.size > 0,
     });
@@ -209,13 +209,13 @@ class Connection implements TransportEvents {
 
   open(): void {
     this.#transport = this.#options.connect(this, () => {
-      if (!this.#isOver) this.#logIn();
+      if (!this.#isOver) this.#authenticate();
     });
   }
 
   /** Logs in, or renews the session. No other request is sent meanwhile. */
-  #logIn(): void {
-    const begun = this.#options.logIn?.begin((apiKey, version, body) => this.#ask(apiKey, version, body));
+  #authenticate(): void {
+    const begun = this.#options.authentication?.begin((apiKey, version, body) => this.#ask(apiKey, version, body));
     if (begun === undefined) {
       this.isOpen = true;
       this.#events.opened();
@@ -229,7 +229,7 @@ class Connection implements TransportEvents {
         return;
       }
       if (renewAfterMs < longestTimerMs) {
-        this.#renewal = this.#options.clock.schedule(renewAfterMs, () => this.#logIn());
+        this.#renewal = this.#options.clock.schedule(renewAfterMs, () => this.#authenticate());
       }
       this.isOpen = true;
       this.#events.opened();
@@ -244,9 +244,9 @@ class Connection implements TransportEvents {
         return;
       }
       const timer = this.#options.clock.schedule(rpcLimits.connectMs, () => this.#fail());
-      const answered: OnResponse = (answer) =>
-        answer === null ? reject(new LostConnection()) : resolve(answer.slice());
-      this.send({ apiKey, version, body, answered, timer, isOfLogIn: true });
+      const onResponse: OnResponse = (response) =>
+        response === null ? reject(new LostConnection()) : resolve(response.slice());
+      this.send({ apiKey, version, body, onResponse, timer, isAuthenticationRequest: true });
     });
   }
 
@@ -292,10 +292,10 @@ class Connection implements TransportEvents {
     }
     this.#pending.delete(correlationId);
     const body = frame.subarray(reader.position);
-    if (call.isOfLogIn !== true) this.#events.answered(call, body);
+    if (call.isAuthenticationRequest !== true) this.#events.onResponse(call, body);
     else {
       call.timer.cancel();
-      call.answered(body);
+      call.onResponse(body);
     }
   }
 

@@ -9,7 +9,7 @@ export interface PrincipalRules {
 }
 
 /** With a refusal, the client is disconnected. */
-export type MappedName = { readonly name: string } | { readonly refusal: string };
+export type MappedName = { readonly name: string } | { readonly error: string };
 
 /** Null: the rule is not for this subject. */
 type Rule = (subject: string) => MappedName | null;
@@ -32,7 +32,7 @@ export function principalRules(text: string): PrincipalRules {
         const mapped = apply(subject);
         if (mapped !== null) return mapped;
       }
-      return { refusal: `no rule of ${principalRulesKey} matches` };
+      return { error: `no rule of ${principalRulesKey} matches` };
     },
   };
 }
@@ -59,13 +59,12 @@ function replacing(text: string, replacement: string, letters: string): Rule {
   return (subject) => {
     try {
       if (!pattern.matches(subject)) return null;
-      if (typeof fill === 'string')
-        return { refusal: `the replacement ${replacement} in ${principalRulesKey} ${fill}` };
+      if (typeof fill === 'string') return { error: `the replacement ${replacement} in ${principalRulesKey} ${fill}` };
       const name = pattern.replaceAll(subject, fill);
       return { name: letters === 'L' ? name.toLowerCase() : letters === 'U' ? name.toUpperCase() : name };
     } catch (error) {
       if (error instanceof PatternEffortError)
-        return { refusal: `the pattern ${text} in ${principalRulesKey} takes too long for it` };
+        return { error: `the pattern ${text} in ${principalRulesKey} takes too long for it` };
       throw error;
     }
   };

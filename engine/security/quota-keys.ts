@@ -43,18 +43,18 @@ export function isHost(name: string): boolean {
 }
 
 /** The largest value of keys that are whole numbers. */
-const mostOf: Readonly<Record<string, { readonly most: number; readonly type: string }>> = {
-  producer_byte_rate: { most: 2 ** 63, type: 'LONG' },
-  consumer_byte_rate: { most: 2 ** 63, type: 'LONG' },
-  connection_creation_rate: { most: 2 ** 31 - 1, type: 'INT' },
+const maxOf: Readonly<Record<string, { readonly max: number; readonly type: string }>> = {
+  producer_byte_rate: { max: 2 ** 63, type: 'LONG' },
+  consumer_byte_rate: { max: 2 ** 63, type: 'LONG' },
+  connection_creation_rate: { max: 2 ** 31 - 1, type: 'INT' },
 };
 
 /** The reason why a quota cannot have this value; null if it can. */
 export function quotaProblem(keys: ReadonlySet<string>, key: string, value: number): string | null {
   if (!keys.has(key)) return `Invalid configuration key ${key}`;
   if (!(value > 0)) return `Quota ${key} must be greater than 0`;
-  const whole = mostOf[key];
+  const whole = maxOf[key];
   if (whole === undefined) return null;
-  if (value > whole.most) return `Proposed value for ${key} is too large for a ${whole.type}.`;
+  if (value > whole.max) return `Proposed value for ${key} is too large for a ${whole.type}.`;
   return value % 1 > 1e-6 ? `${key} cannot be a fractional value.` : null;
 }

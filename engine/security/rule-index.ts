@@ -95,10 +95,10 @@ export class RuleIndex {
     const look = (found: Rules | undefined): boolean => {
       if (found === undefined) return true;
       verdict ??= false;
-      const answer = verdictOf(found, asker, operation);
-      if (answer !== null) verdict = answer;
+      const response = verdictOf(found, asker, operation);
+      if (response !== null) verdict = response;
       // A rule that denies comes before all rules that allow.
-      return answer !== false;
+      return response !== false;
     };
     if (!look(type.literal.get(name)) || !look(type.literal.get(wildcard))) return false;
     for (const length of type.prefixLengths.keys()) {

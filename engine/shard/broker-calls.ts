@@ -8,7 +8,7 @@ import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
 import { RpcClient } from '../rpc/rpc-client.ts';
-import type { RpcLogIn } from '../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../rpc/rpc-log-in.ts';
 import { ServedVersions } from '../rpc/served-versions.ts';
 import type { Connect } from './partitions/broker-connection.ts';
 
@@ -19,7 +19,7 @@ export interface BrokerCallsOptions {
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly connect: Connect;
-  readonly logIn?: RpcLogIn | undefined;
+  readonly authentication?: RpcAuthentication | undefined;
   /** The listener by which brokers talk to each other. */
   readonly listener: string;
   cluster(): ClusterView;
@@ -31,7 +31,7 @@ interface Peer {
   readonly versions: ServedVersions;
 }
 
-const answerBytes = 16 * 1024 * 1024;
+const responseBytes = 16 * 1024 * 1024;
 const requestTimeoutMs = 30_000;
 
 /** Requests of this shard to other brokers, over one connection to each. */
@@ -48,24 +48,24 @@ export class BrokerCalls {
     node: NodeId,
     codecs: CallCodecs<Req, Res>,
     request: Init<Req>,
-    answered: (response: Res | null) => void,
+    onResponse: (response: Res | null) => void,
   ): void {
     const peer = this.peerOf(node);
     if (peer === null) {
-      this.options.clock.schedule(0, () => answered(null));
+      this.options.clock.schedule(0, () => onResponse(null));
       return;
     }
     peer.versions.choose(codecs, (version) => {
       if (version === null || version < 0) {
         peer.versions.forget();
-        answered(null);
+        onResponse(null);
         return;
       }
       const writer = new Writer();
       codecs.encode(writer, request, version);
-      peer.client.send(codecs.apiKey, version, writer.toBytes(), requestTimeoutMs, (answer) => {
-        if (answer === null) peer.versions.forget();
-        answered(answer === null ? null : nullWhereBroken(() => codecs.decode(new Reader(answer), version)));
+      peer.client.send(codecs.apiKey, version, writer.toBytes(), requestTimeoutMs, (response) => {
+        if (response === null) peer.versions.forget();
+        onResponse(response === null ? null : nullWhereBroken(() => codecs.decode(new Reader(response), version)));
       });
     });
   }
@@ -76,7 +76,7 @@ export class BrokerCalls {
   }
 
   private peerOf(node: NodeId): Peer | null {
-    const { cluster, listener, clock, connect, nodeId, softwareVersion, logIn } = this.options;
+    const { cluster, listener, clock, connect, nodeId, softwareVersion, authentication } = this.options;
     const broker = cluster().brokers.find(({ id }) => id === node);
     const endpoint = broker?.endpoints.find((each) => each.listener === listener);
     const known = this.peers.get(node);
@@ -90,8 +90,8 @@ export class BrokerCalls {
       connect: (events, connected) => connect(host, port, events, connected),
       clock,
       clientId: `broker-${nodeId}-${this.options.purpose ?? 'txn'}`,
-      maxResponseBytes: Math.min(answerBytes, limits.oversizeBytes),
-      logIn,
+      maxResponseBytes: Math.min(responseBytes, limits.oversizeBytes),
+      authentication,
     });
     const peer = { address, client, versions: new ServedVersions(client, softwareVersion, requestTimeoutMs) };
     this.peers.set(node, peer);

@@ -41,9 +41,9 @@ export function createTransactions(parts: CoordinatorParts): ShardTransactions {
     environment,
     metadata: shard.metadata,
     listener: shard.config.fixed.interBrokerListenerName,
-    logIn: shard.replication.logIn,
+    authentication: shard.replication.authentication,
     groups: shard.groups,
-    questions: () => shard.questions,
+    requests: () => shard.requests,
     cluster,
   });
 }
@@ -55,8 +55,8 @@ export function createShareState(parts: CoordinatorParts): ShardShareState {
     start,
     environment,
     metrics,
-    logIn: shard.replication.logIn,
-    questions: () => shard.questions,
+    authentication: shard.replication.authentication,
+    requests: () => shard.requests,
     forwarder,
     cluster,
   });

@@ -67,7 +67,7 @@ function connectionCounts({ start, config, services }: ConnectionParts): Connect
     keptForBrokers: config.brokersHaveListener
       ? Math.ceil(start.connectionCeiling * limits.connectionShareOfBrokers)
       : 0,
-    mostWaiting: limits.waitingConnections,
+    maxWaiting: limits.waitingConnections,
   }));
 }
 

@@ -7,7 +7,7 @@ import type { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { GroupMachines } from './groups/group-machines.ts';
 import type { ShardTopics } from './groups/shard-topics.ts';
 import type { LogCleaner } from './partitions/log-cleaner.ts';
-import type { PartitionUpkeep } from './partitions/partition-upkeep.ts';
+import type { PartitionMaintenance } from './partitions/partition-upkeep.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
@@ -20,7 +20,7 @@ export interface FollowingParts {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
   readonly replication: ShardReplication;
-  readonly upkeep: PartitionUpkeep;
+  readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
@@ -104,8 +104,8 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   yield* applyRows(parts, delta);
 }
 
-function configChanged({ upkeep, cleaner }: FollowingParts): void {
-  upkeep.configChanged();
+function configChanged({ maintenance, cleaner }: FollowingParts): void {
+  maintenance.configChanged();
   cleaner.configChanged();
 }
 

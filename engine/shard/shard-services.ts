@@ -2,7 +2,7 @@ import type { DirectoryId } from '../base/brands.ts';
 import { noPatterns } from '../base/patterns.ts';
 import { authentication } from '../broker/authentication.ts';
 import type { FetchSessionCache } from '../broker/fetch-sessions.ts';
-import { LongAnswers } from '../broker/long-answers.ts';
+import { LongResponses } from '../broker/long-answers.ts';
 import { LostClients } from '../broker/lost-clients.ts';
 import type { ProducePort } from '../broker/ports.ts';
 import { ProducerIds } from '../broker/producer-ids.ts';
@@ -23,7 +23,7 @@ import { requestProducerIdBlock } from './controller/producer-id-blocks.ts';
 import { createInternalTopic, createTopicsAs, createTopicsFor } from './controller/topic-creation.ts';
 import type { FetchRouter } from './fetch/fetch-router.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
-import type { Questions } from './partitions/questions.ts';
+import type { ShardRequests } from './partitions/questions.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
@@ -42,7 +42,7 @@ export interface ServiceParts {
   readonly fetchSessions: FetchSessionCache;
   readonly shares: ShareServices;
   readonly metrics: Metrics;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   readonly forwarder: Forwarder;
   readonly resourceConfigs: ResourceConfigTable;
   readonly access: ShardAccess;
@@ -80,7 +80,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     fetch: parts.fetch,
     fetchSessions: parts.fetchSessions,
     shares: parts.shares,
-    longAnswers: new LongAnswers(environment.clock),
+    longResponses: new LongResponses(environment.clock),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,
     watch: parts.watch,
@@ -88,8 +88,8 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     config: () => config.effective,
     topicOverrides: (row) => environment.decodeOverrides(metadata.topics.configOf(row)),
     ...callsOfController(parts, fail),
-    ...questionsToOwners(parts),
-    logDirectories: (answered) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, answered),
+    ...requestsToOwners(parts),
+    logDirectories: (onResponse) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, onResponse),
     isOffline: (row) => {
       const index = metadata.runtime.logDirectory(row);
       const isLost = index === lostDirectory || metadata.runtime.isUnusable(row);
@@ -101,9 +101,9 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     producerIds: createProducerIds(parts),
     fail,
     shareState: parts.shareState,
-    callBroker: (node, codecs, request, answered) => {
-      if (parts.calls === undefined) answered(null);
-      else parts.calls.call(node, codecs, request, answered);
+    callBroker: (node, codecs, request, onResponse) => {
+      if (parts.calls === undefined) onResponse(null);
+      else parts.calls.call(node, codecs, request, onResponse);
     },
     sharedMs: environment.sharedMs,
     patterns: environment.patterns ?? noPatterns,
@@ -125,7 +125,7 @@ function callsOfController(
   fail: BrokerServices['fail'],
 ): Pick<BrokerServices, 'forward' | 'createTopics' | 'createTopicsAs' | 'createInternalTopic'> {
   return {
-    forward: (request, answered, body) => forwarder.forward(request, answered, body),
+    forward: (request, onResponse, body) => forwarder.forward(request, onResponse, body),
     createTopics: (names, request, created) => {
       const { fixed } = config.effective;
       createTopicsFor(names, request, fixed, forwarder).then(created, (error: unknown) => fail(request, error));
@@ -145,30 +145,30 @@ function callsOfController(
   };
 }
 
-function questionsToOwners({
-  questions,
+function requestsToOwners({
+  requests,
 }: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askCalls' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
   return {
-    askPartition: (owner, question, answered) => {
-      questions.ask(owner, question, answered);
+    askPartition: (owner, request, onResponse) => {
+      requests.ask(owner, request, onResponse);
     },
-    askCalls: (shard, question, answered) => questions.ask(shard, question, answered),
-    askGroups: (owner, question, answered) => questions.ask(owner, question, answered),
-    askTransactions: (owner, question, answered) => {
-      questions.ask(owner, question, answered);
+    askCalls: (shard, request, onResponse) => requests.ask(shard, request, onResponse),
+    askGroups: (owner, request, onResponse) => requests.ask(owner, request, onResponse),
+    askTransactions: (owner, request, onResponse) => {
+      requests.ask(owner, request, onResponse);
     },
-    writeMarkers: (owner, items, answered) => {
-      questions.ask(owner, { kind: 'markers', items }, answered);
+    writeMarkers: (owner, items, onResponse) => {
+      requests.ask(owner, { kind: 'markers', items }, onResponse);
     },
   };
 }
 
 function createProducerIds({ start, environment, forwarder, cluster }: ServiceParts): ProducerIds {
   const { clock, clientLog: logger } = environment;
-  return new ProducerIds((answered) => {
-    requestProducerIdBlock(start.nodeId, cluster(), forwarder).then(answered, (error: unknown) => {
+  return new ProducerIds((onResponse) => {
+    requestProducerIdBlock(start.nodeId, cluster(), forwarder).then(onResponse, (error: unknown) => {
       logger.error({ err: error }, 'no block of producer ids was received');
-      answered({ errorCode: errorCode.UNKNOWN_SERVER_ERROR, firstId: 0n, count: 0 });
+      onResponse({ errorCode: errorCode.UNKNOWN_SERVER_ERROR, firstId: 0n, count: 0 });
     });
   }, clock);
 }

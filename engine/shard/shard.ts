@@ -33,12 +33,12 @@ import { LoopMeter } from './loop-meter.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
-import { answerPartitionQuestion } from './partitions/partition-questions.ts';
-import { PartitionUpkeep } from './partitions/partition-upkeep.ts';
-import { Questions } from './partitions/questions.ts';
+import { respondToPartitionRequest } from './partitions/partition-questions.ts';
+import { PartitionMaintenance } from './partitions/partition-upkeep.ts';
+import { ShardRequests } from './partitions/questions.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
-import { questionHandler } from './question-handler.ts';
+import { requestHandler } from './question-handler.ts';
 import type { ShardTier } from './remote/shard-tier.ts';
 import { shardReplicas } from './replica-wiring.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
@@ -76,14 +76,14 @@ export class Shard {
   private readonly produce: PlacedProduce;
   readonly handoffs: ShardHandoffs;
   private readonly fetch: FetchRouter;
-  readonly upkeep: PartitionUpkeep;
+  readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
   readonly shareState: ShardShareState;
   readonly watch: ShardWatch;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   readonly shares: ShardShares;
   readonly tier: ShardTier | undefined;
   private readonly forwarder: Forwarder;
@@ -121,8 +121,8 @@ export class Shard {
     this.replication = this.createReplication();
     this.replicas = this.createReplicas();
     const { clock, logger, defer, stepsPerSlice } = environment;
-    this.slices = new Slices({ clock, defer, mostSteps: stepsPerSlice });
-    this.upkeep = new PartitionUpkeep(
+    this.slices = new Slices({ clock, defer, maxSteps: stepsPerSlice });
+    this.maintenance = new PartitionMaintenance(
       this.replicas,
       this.config,
       clock,
@@ -155,7 +155,7 @@ export class Shard {
     const { self } = memory.mesh;
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
-    this.questions = new Questions(this.mesh, questionHandler(this, this.produceRouter, environment.sharedMs));
+    this.requests = new ShardRequests(this.mesh, requestHandler(this, this.produceRouter, environment.sharedMs));
     this.forwarder = new Forwarder(this.mesh, start.shards);
     this.watch = new ShardWatch(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
@@ -191,7 +191,7 @@ export class Shard {
     if (dead === undefined) return;
     this.produceRouter.failPeer(dead);
     this.fetch.failPeer(dead);
-    this.questions.failPeer(description.thread);
+    this.requests.failPeer(description.thread);
     this.turn.request();
   }
 
@@ -210,7 +210,7 @@ export class Shard {
       schemaTopicRefused: Number(this.config.isSchemaTopicRefused),
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
-      ...this.upkeep.gauges,
+      ...this.maintenance.gauges,
       ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();
@@ -232,7 +232,7 @@ export class Shard {
   tick(): void {
     this.shortage.look();
     this.connections.tick();
-    this.upkeep.tick();
+    this.maintenance.tick();
     this.cleaner.tick();
     this.replication.tick(this.replicas, this.slices);
     this.replicas.moves.tick();
@@ -244,7 +244,7 @@ export class Shard {
   /** The logs of this shard were found: those that were not closed properly are recovered in the background. */
   recover(directoryIds: readonly (DirectoryId | undefined)[] = []): void {
     this.slices.run(this.replicas.start(directoryIds), () => {
-      this.slices.run(this.upkeep.recover());
+      this.slices.run(this.maintenance.recover());
       this.tier?.start();
       this.groups.logsFound();
       this.transactions.machines.logsFound();
@@ -265,7 +265,7 @@ export class Shard {
     this.shareState.close();
     this.watch.close();
     this.replication.fetchers?.close();
-    const unrecovered = [...this.upkeep.unrecoveredDirectories];
+    const unrecovered = [...this.maintenance.unrecoveredDirectories];
     this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
   }
 
@@ -333,25 +333,25 @@ export class Shard {
   }
 
   private createShares(): ShardShares {
-    const { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder } = this;
-    const parts = { start, environment, config, resourceConfigs, replicas, metrics, questions, produce, forwarder };
-    const { logIn } = this.replication;
-    return new ShardShares({ ...parts, states: this.shareState.client, logIn, cluster: () => this.cluster });
+    const { start, environment, config, resourceConfigs, replicas, metrics, requests, produce, forwarder } = this;
+    const parts = { start, environment, config, resourceConfigs, replicas, metrics, requests, produce, forwarder };
+    const { authentication } = this.replication;
+    return new ShardShares({ ...parts, states: this.shareState.client, authentication, cluster: () => this.cluster });
   }
 
   private createHandoffs(): ShardHandoffs {
-    const { replicas, questions, transactions } = this;
+    const { replicas, requests, transactions } = this;
     return new ShardHandoffs({
       self: this.mesh.self,
       nodeId: this.start.nodeId,
       clock: this.environment.clock,
       replicas,
-      questions,
+      requests,
       isShared: (row) => this.shares.has(row),
-      answerHere: (question, answer) =>
-        question.kind === 'markers'
-          ? transactions.answer(question, answer)
-          : answerPartitionQuestion(replicas, question, answer),
+      respondLocally: (request, respond) =>
+        request.kind === 'markers'
+          ? transactions.respond(request, respond)
+          : respondToPartitionRequest(replicas, request, respond),
     });
   }
 
@@ -370,7 +370,7 @@ export class Shard {
 
   private createServices(): BrokerServices {
     const { start, environment, metadata, config, produce, fetch, fetchSessions } = this;
-    const { metrics, questions, forwarder, resourceConfigs, credentials, access } = this;
+    const { metrics, requests, forwarder, resourceConfigs, credentials, access } = this;
     return shardServices({
       shard: this.mesh.self,
       start,
@@ -381,7 +381,7 @@ export class Shard {
       fetch,
       fetchSessions,
       metrics,
-      questions,
+      requests,
       forwarder,
       resourceConfigs,
       access,
@@ -411,13 +411,13 @@ export class Shard {
         this.forwarder.replied(message);
         break;
       case 'ask':
-        this.questions.asked(thread, message);
+        this.requests.asked(thread, message);
         break;
       case 'answer':
-        this.questions.answered(message);
+        this.requests.onResponse(message);
         break;
       case 'cancel':
-        this.questions.cancelled(thread, message);
+        this.requests.cancelled(thread, message);
         break;
       default:
         throw new Error(`a shard got a message of type ${message.type}`);

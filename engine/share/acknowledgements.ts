@@ -40,8 +40,8 @@ export function checkAcknowledgements(
     const first = Math.max(batch.firstOffset, spans.start);
     const before = runs.at(-1);
     if (before?.last === first && before.type !== acknowledgeType.renew) return notAcquired;
-    const refusal = checkLocks(spans, memberId, first, batch.lastOffset);
-    if (refusal !== null) return refusal;
+    const error = checkLocks(spans, memberId, first, batch.lastOffset);
+    if (error !== null) return error;
     addRuns(runs, batch, first);
   }
   const isRefused = !mayRenew && runs.some(({ type }) => type === acknowledgeType.renew);

@@ -1,6 +1,6 @@
 import type { Acquired } from '../protocol/share-calls.ts';
 import type { Batches } from './batches.ts';
-import { type Lot, mostOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
+import { type Lot, maxOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
 /** What one member asks of one partition. */
 export interface Demand {
@@ -40,7 +40,7 @@ export class Acquisition {
     const { spans, demand } = this;
     const mayGoOn = spans.count(recordState.available) === 0 || this.takeKnown();
     if (mayGoOn && this.leftCount > 0 && room > 0 && spans.end < demand.upTo) {
-      this.takeNew(spans.end, Math.min(demand.upTo, spans.start + mostOffsets) - 1, Math.min(this.leftCount, room));
+      this.takeNew(spans.end, Math.min(demand.upTo, spans.start + maxOffsets) - 1, Math.min(this.leftCount, room));
     }
     return rangesOf(this.locked);
   }
@@ -73,18 +73,18 @@ export class Acquisition {
     }
     const suspect = available.find(({ deliveryCount }) => deliveryCount >= this.suspectFrom);
     if (suspect !== undefined && this.locked.length > 0) return false;
-    let most = isStrict ? this.leftCount : Number.POSITIVE_INFINITY;
+    let max = isStrict ? this.leftCount : Number.POSITIVE_INFINITY;
     let taken = 0;
     for (const span of available) {
       const isLastDelivery = this.deliveryLimit > 2 && span.deliveryCount === this.deliveryLimit - 1;
-      if (isLastDelivery) most = 1;
+      if (isLastDelivery) max = 1;
       if (span === suspect) {
         const part = Math.max(1, Math.floor(lot.size / 2 ** (span.deliveryCount - this.suspectFrom + 1)));
         // As in Apache Kafka, the part is no limit if the records before the suspect have filled it already.
-        if (taken < part) most = Math.min(most, part);
+        if (taken < part) max = Math.min(max, part);
       }
-      if (taken >= most) break;
-      this.spans.cut(Math.min(span.last + 1, upTo, span.first + most - taken));
+      if (taken >= max) break;
+      this.spans.cut(Math.min(span.last + 1, upTo, span.first + max - taken));
       taken += sizeOf(span);
       this.lock(span);
     }

@@ -12,7 +12,7 @@ import { utf8 } from '../protocol/utf8-bytes.ts';
 import type { GivenUp } from './share-partition.ts';
 
 /** A shard inflates no more than this to copy a record. */
-const mostInflatedBytes = 32 * 1024 * 1024;
+const maxInflatedBytes = 32 * 1024 * 1024;
 /** A replay uses these headers to find its target, so a producer must not be able to set them. */
 const ownHeaders: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), delayHeader.retryPlace]);
 
@@ -66,7 +66,7 @@ export function recordsIn(
 ): Map<number, Letter> {
   const found = new Map<number, Letter>();
   if (isOldBatch(bytes, at)) {
-    for (const { offset, key, value } of readOldRecords(bytes, at, compression, mostInflatedBytes)) {
+    for (const { offset, key, value } of readOldRecords(bytes, at, compression, maxInflatedBytes)) {
       if (isWanted(offset)) found.set(offset, { key, value, headers: [] });
     }
     return found;
@@ -76,7 +76,7 @@ export function recordsIn(
   const codec = batchCodec(bytes, at) as CompressionCodec;
   const deflated = bytes.subarray(at + batchHeaderBytes, at + batchSizeBytes(bytes, at));
   if (codec === compressionCodec.none) cursor.openBatch(bytes, at);
-  else cursor.openInflated(bytes, at, compression.decompress(codec, deflated, mostInflatedBytes));
+  else cursor.openInflated(bytes, at, compression.decompress(codec, deflated, maxInflatedBytes));
   const field = (from: number, length: number): Uint8Array => cursor.bytes.subarray(from, from + length);
   while (cursor.next()) {
     if (!isWanted(cursor.offset)) continue;

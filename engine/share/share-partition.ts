@@ -11,7 +11,7 @@ import { checkAcknowledgements } from './acknowledgements.ts';
 import { Acquisition, type Demand } from './acquisition.ts';
 import type { Batches } from './batches.ts';
 import { pauseMs, type ShareSettings } from './settings.ts';
-import { isDone, mostOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
+import { isDone, maxOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
 /** The changes that the share coordinator does not have yet. */
 export interface StateChanges {
@@ -251,7 +251,7 @@ export class SharePartition {
     const { start, end, doneCount } = this.spans;
     const { maxLocks, backoffMs } = this.settings();
     const room = maxLocks - (end - start);
-    return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, mostOffsets - (end - start));
+    return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, maxOffsets - (end - start));
   }
 
   /** The delivery count limit may have been lowered since the records were released. */

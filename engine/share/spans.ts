@@ -49,7 +49,7 @@ const successors: Readonly<Record<RecordState, number>> = {
 };
 
 /** No record further than this from the start offset is acquired, so that the stored state fits into one record. */
-export const mostOffsets = 40_000;
+export const maxOffsets = 40_000;
 
 /**
  * Records that were first acquired together. If their delivery keeps failing, they are redelivered in ever smaller

@@ -79,7 +79,7 @@ export class Link {
   /** Our produces that the peer answered before their wait for replicas was over, by the peer's name for the wait. */
   readonly written = new FreshMap<number, unknown>();
   /** How many more of the peer's produces may wait for replicas unanswered. */
-  unansweredWaitsLeft: number = limits.unansweredWaitsPerPeer;
+  pendingWaitsLeft: number = limits.pendingWaitsPerPeer;
   /** The name of the last wait that was answered early. */
   lastWait = 0;
   /** Encoded control messages for which there was no room, oldest first. */
@@ -90,7 +90,7 @@ export class Link {
   readonly smallQueue: number[] = [];
   /** The number of produces among our outstanding requests. Produces and fetches each have a limit. */
   produces = 0;
-  private readonly mostOfOneKind: number;
+  private readonly maxOfOneKind: number;
 
   constructor(description: LinkDescription, mesh: MeshDescription) {
     this.thread = description.thread;
@@ -104,19 +104,19 @@ export class Link {
       description.arena.slabs * (description.arena.largestBytes / description.arena.smallestBytes),
     );
     this.pending = new Array(mesh.credits).fill(undefined);
-    this.mostOfOneKind = Math.ceil(mesh.credits * limits.creditsOfOneKind);
+    this.maxOfOneKind = Math.ceil(mesh.credits * limits.creditsOfOneKind);
   }
 
   /** Whether there is a credit for another produce. */
   get takesProduce(): boolean {
     const { credits } = this.sender;
-    return this.produces < this.mostOfOneKind && credits.outstanding < credits.capacity;
+    return this.produces < this.maxOfOneKind && credits.outstanding < credits.capacity;
   }
 
   /** Whether there is a credit for another fetch. */
   get takesFetch(): boolean {
     const { credits } = this.sender;
-    return credits.outstanding - this.produces < this.mostOfOneKind && credits.outstanding < credits.capacity;
+    return credits.outstanding - this.produces < this.maxOfOneKind && credits.outstanding < credits.capacity;
   }
 }
 

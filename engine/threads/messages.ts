@@ -38,13 +38,13 @@ export interface ForwardReply {
 export interface AskMessage {
   readonly type: 'ask';
   readonly id: number;
-  readonly question: object;
+  readonly request: object;
 }
 
-export interface AnswerMessage {
+export interface ResponseMessage {
   readonly type: 'answer';
   readonly id: number;
-  readonly answer: unknown;
+  readonly response: unknown;
 }
 
 /** The thread that asked no longer waits for the answer. */
@@ -53,4 +53,4 @@ export interface CancelMessage {
   readonly id: number;
 }
 
-export type ControlMessage = ForwardMessage | ForwardReply | AskMessage | AnswerMessage | CancelMessage;
+export type ControlMessage = ForwardMessage | ForwardReply | AskMessage | ResponseMessage | CancelMessage;

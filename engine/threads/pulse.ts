@@ -8,7 +8,7 @@ const strideWords = 16;
 const pulseWord = { beats: 0, doing: 1, loadPermille: 2 } as const;
 
 /** What a thread is doing. A request counts as `request` plus its API key. */
-export const activity = { waiting: 0, rings: 1, appending: 2, answering: 3, command: 4, request: 1000 } as const;
+export const activity = { waiting: 0, rings: 1, appending: 2, responding: 3, command: 4, request: 1000 } as const;
 
 /**
  * A thread's sign of life in shared words: a count that grows in every turn and on a timer, and what the thread is

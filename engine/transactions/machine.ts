@@ -131,18 +131,18 @@ export class TransactionMachine implements Machine {
         this.decide(call, waiter, now.monotonicMs + limits.longestWaitMs);
         return;
       case 'verifyPartitions':
-        this.answer(waiter, call.api, this.verify(call));
+        this.respond(waiter, call.api, this.verify(call));
         return;
       case 'markersWritten':
         this.markersWritten(call);
-        this.answer(waiter, call.api, null);
+        this.respond(waiter, call.api, null);
         return;
       case 'describeTransactions':
-        this.answer(waiter, call.api, describeTransactions(this.entries, call.transactionalIds));
+        this.respond(waiter, call.api, describeTransactions(this.entries, call.transactionalIds));
         return;
       case 'listTransactions':
         if (call.holdCommitsMs !== undefined) this.holdCommits(call.holdCommitsMs);
-        this.answer(waiter, call.api, listTransactions(this.entries, call, now.wallMs));
+        this.respond(waiter, call.api, listTransactions(this.entries, call, now.wallMs));
     }
   }
 
@@ -204,7 +204,7 @@ export class TransactionMachine implements Machine {
       : concurrent;
     if (decision.kind === 'needs-producer-id') {
       assert(call.api !== 'addPartitions', 'transactions: partitions need no producer id');
-      this.answer(waiter, call.api, producerReply(0, null, true));
+      this.respond(waiter, call.api, producerReply(0, null, true));
     } else if (decision.kind === 'next') {
       this.record(entry, decision.next, (code) => this.conclude(call, waiter, code, decision.next));
     } else if (decision.kind === 'fence') {
@@ -277,15 +277,15 @@ export class TransactionMachine implements Machine {
   }
 
   private conclude(call: WaitableCall, waiter: Waiter, code: number, transaction: Transaction | null): void {
-    if (call.api === 'addPartitions') this.answer(waiter, call.api, { errorCode: code });
-    else this.answer(waiter, call.api, producerReply(code, transaction, false));
+    if (call.api === 'addPartitions') this.respond(waiter, call.api, { errorCode: code });
+    else this.respond(waiter, call.api, producerReply(code, transaction, false));
   }
 
   private refuse(call: WaitableCall, waiter: Waiter, code: number): void {
     this.conclude(call, waiter, code, null);
   }
 
-  private answer<A extends TransactionApi>(waiter: Waiter, _api: A, reply: TransactionReplies[A]): void {
+  private respond<A extends TransactionApi>(waiter: Waiter, _api: A, reply: TransactionReplies[A]): void {
     this.effects.push({ kind: 'answer', waiter, reply });
   }
 

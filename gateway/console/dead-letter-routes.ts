@@ -17,7 +17,7 @@ import { filledText } from './shapes.ts';
 
 const lettersOnPage = 100;
 /** Producers write the headers of a letter, so they may be as long as a record. */
-const mostCharacters = 2000;
+const maxCharacters = 2000;
 
 const replay = object({
   only: optional(listOf(object({ partition: whole(0), offset: whole(0) }), 1, lettersOnPage)),
@@ -103,7 +103,7 @@ async function page(client: Client, topic: string, call: Call): Promise<object> 
 
 function summaryOf(letter: DeadLetter): object {
   const { partition, offset, timestampMs, source, deliveryCount, replayedMs } = letter;
-  const cut = (text: string | null) => text?.slice(0, mostCharacters) ?? null;
+  const cut = (text: string | null) => text?.slice(0, maxCharacters) ?? null;
   return {
     partition,
     offset,

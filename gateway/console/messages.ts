@@ -11,10 +11,10 @@ import { timeIn } from './place-text.ts';
 import { type Stretch, scan } from './scan.ts';
 import type { ConsoleServices } from './services.ts';
 
-const mostRecords = 500;
+const maxRecords = 500;
 const defaultRecords = 50;
 /** Of keys and values in one answer, which ends behind the record that exceeds it. */
-const mostBytes = 8 * 1024 * 1024;
+const maxBytes = 8 * 1024 * 1024;
 
 /** Records of a topic from any place, without those that do not match the filter. */
 export function messageRoutes(services: ConsoleServices): Route[] {
@@ -43,10 +43,10 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   const topic = call.part('topic');
   const filterText = call.text('filter')?.trim() ?? '';
   const filter: Filter = filterText === '' ? () => true : parseFilter(filterText);
-  const limit = Math.min(mostRecords, Math.max(1, call.count('limit') ?? defaultRecords));
+  const limit = Math.min(maxRecords, Math.max(1, call.count('limit') ?? defaultRecords));
   const { partitions } = await client.admin.topic(topic);
   const places = chosenPartitions(partitions, call.count('partition')).map(({ partition }) => ({ topic, partition }));
-  const last = filterText === '' ? limit : mostRecords;
+  const last = filterText === '' ? limit : maxRecords;
   const match = async (record: ReadRecord): Promise<Match | null> => {
     const described = await describedRecord(payloads, record, call.flag('readable'));
     if (!filter(described)) return null;
@@ -64,11 +64,11 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
     const matched = await match(record);
     if (matched !== null) found.push(matched);
     bytes += matched?.bytes ?? 0;
-    return found.length < limit && bytes < mostBytes;
+    return found.length < limit && bytes < maxBytes;
   });
-  const hasRoom = from === 'last' && isWhole && found.length < limit && bytes < mostBytes;
+  const hasRoom = from === 'last' && isWhole && found.length < limit && bytes < maxBytes;
   const earlierRanges = hasRoom ? ranges.map((range, index) => ({ ...range, end: stretches[index]!.from })) : [];
-  const search = { match, maxRecords: limit - found.length, maxBytes: mostBytes - bytes };
+  const search = { match, maxRecords: limit - found.length, maxBytes: maxBytes - bytes };
   const earlier = await searchBackward(client, earlierRanges, search);
   return {
     records: [...earlier.matches, ...found].map(({ record }) => record),

@@ -14,7 +14,7 @@ export async function replicaSizes(
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[] | null = null,
 ): Promise<ReplicaSize[]> {
   const request = { topics: topics?.map(({ topic, partitions }) => ({ topic, partitions: [...partitions] })) ?? null };
-  const answers = await Promise.allSettled(
+  const responses = await Promise.allSettled(
     (await client.admin.nodes()).map(async (broker) => {
       const { results } = await client.call(apiKey.DescribeLogDirs, request, { node: broker });
       return results.flatMap((directory) =>
@@ -26,7 +26,7 @@ export async function replicaSizes(
       );
     }),
   );
-  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+  return responses.flatMap((response) => (response.status === 'fulfilled' ? response.value : []));
 }
 
 /** Adds up the sizes that have the same key. */

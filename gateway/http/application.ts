@@ -13,7 +13,7 @@ export interface RouteGroup {
   /** The content type of JSON answers. */
   readonly contentType: string;
   /** Translates an error of a library; undefined if the caller cannot have caused it. */
-  readonly refusalOf?: (error: unknown) => HttpError | undefined;
+  readonly errorOf?: (error: unknown) => HttpError | undefined;
 }
 
 /** Knows callers, and decides which of them may use a route. */
@@ -27,10 +27,10 @@ export interface Door {
   /** How a caller without a log-in learns the way to log in (`WWW-Authenticate`). */
   challenge(request: Request): string;
   /** Called in the name of the caller, after each request. */
-  answered(facts: Answered): void;
+  onResponse(facts: ResponseCallback): void;
 }
 
-export interface Answered {
+export interface ResponseCallback {
   readonly route: Route;
   readonly request: Request;
   readonly status: number;
@@ -38,7 +38,7 @@ export interface Answered {
 
 export interface ApplicationOptions {
   readonly groups: readonly RouteGroup[];
-  readonly mostBodyBytes: number;
+  readonly maxBodyBytes: number;
   readonly door?: Door;
   /** Gets errors that no caller has caused. */
   readonly failed: (error: unknown) => void;
@@ -47,14 +47,14 @@ export interface ApplicationOptions {
 /** What is needed of Node's own request. */
 type Incoming = AsyncIterable<Uint8Array> & { readonly socket?: { readonly remoteAddress?: string | undefined } };
 
-export type Answer = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
+export type HttpHandler = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
 
 /** Answers requests with the handlers of the routes. */
-export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed }: ApplicationOptions): Answer {
-  const bodies = new HeldBodies(mostBodies * mostBodyBytes);
+export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed }: ApplicationOptions): HttpHandler {
+  const bodies = new HeldBodies(maxBodies * maxBodyBytes);
   // Some clients put a slash at the end of a path.
   const application = new Hono<{ Bindings: Environment }>({ strict: false });
-  for (const { routes, contentType, refusalOf } of groups) {
+  for (const { routes, contentType, errorOf } of groups) {
     for (const route of routes) {
       application.on(route.method, route.path, async ({ req, env }) => {
         const address = env.incoming?.socket?.remoteAddress;
@@ -64,10 +64,10 @@ export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed
         );
         const told = (response: Response): Response => {
           const { status } = response;
-          caller.run(() => door.answered({ route, request: req.raw, status }));
+          caller.run(() => door.onResponse({ route, request: req.raw, status }));
           return response;
         };
-        const refused = (error: unknown): unknown => refusalOf?.(error) ?? error;
+        const refused = (error: unknown): unknown => errorOf?.(error) ?? error;
         try {
           const call = callOf({
             request: req.raw,
@@ -75,32 +75,32 @@ export function makeApplication({ groups, mostBodyBytes, door = openDoor, failed
             part: (name) => req.param(name) ?? '',
             hold: bodies.of(caller),
             route,
-            mostBodyBytes,
+            maxBodyBytes,
           });
-          const answer = await caller.run(async () => {
+          const response = await caller.run(async () => {
             await door.admit(route);
             // No handler can forget it, and nothing is done for a body that is refused.
             if (route.body !== undefined && route.isStreamed !== true) await call.body();
             return route.handle(call);
           });
-          if (answer instanceof Reply && isStreamed(answer.body)) {
+          if (response instanceof Reply && isStreamed(response.body)) {
             const ended = (error: unknown): void => {
               if (!(refused(error) instanceof HttpError)) failed(error);
             };
-            const parts = whileAdmitted(answer.body, () => door.readmit(route, req.raw));
-            return told(new Response(streamOf(parts, caller, ended), answer));
+            const parts = whileAdmitted(response.body, () => door.readmit(route, req.raw));
+            return told(new Response(streamOf(parts, caller, ended), response));
           }
-          caller.answered();
-          return told(responseOf(answer, contentType, req.raw.headers.get('accept-encoding')));
+          caller.onResponse();
+          return told(responseOf(response, contentType, req.raw.headers.get('accept-encoding')));
         } catch (error) {
-          caller.answered();
-          return told(refusal(refused(error), { contentType, failed, challenge: door.challenge(req.raw) }));
+          caller.onResponse();
+          return told(rejectionOf(refused(error), { contentType, failed, challenge: door.challenge(req.raw) }));
         }
       });
     }
   }
   const unknown = new HttpError(404, 'HTTP 404 Not Found');
-  application.notFound(() => refusal(unknown, { contentType: 'application/json', failed, challenge: '' }));
+  application.notFound(() => rejectionOf(unknown, { contentType: 'application/json', failed, challenge: '' }));
   return (request, incoming) => application.fetch(request, { incoming });
 }
 
@@ -110,21 +110,21 @@ export const openDoor: Door = {
   admit: async () => undefined,
   readmit: async () => undefined,
   challenge: () => 'Basic realm="Kafka"',
-  answered: () => undefined,
+  onResponse: () => undefined,
 };
 
 /** A parsed value counts as this much of a body, until its request is answered. */
 const valueBytes = 48;
 
 /** So many of the longest ones may arrive at the same time. */
-const mostBodies = 8;
+const maxBodies = 8;
 
-function responseOf(answer: unknown, contentType: string, acceptEncoding: string | null): Response {
-  if (answer instanceof Reply) {
-    const { status, headers, body } = inAcceptedCoding(answer, acceptEncoding);
+function responseOf(response: unknown, contentType: string, acceptEncoding: string | null): Response {
+  if (response instanceof Reply) {
+    const { status, headers, body } = inAcceptedCoding(response, acceptEncoding);
     return new Response(body as ConstructorParameters<typeof Response>[0], { status, headers });
   }
-  return new Response(writeJson(answer), { headers: { 'Content-Type': contentType } });
+  return new Response(writeJson(response), { headers: { 'Content-Type': contentType } });
 }
 
 function isStreamed(body: Reply['body']): body is AsyncGenerator<Uint8Array, void, void> {
@@ -173,24 +173,24 @@ function streamOf(parts: Parts, caller: Caller, failed: (error: unknown) => void
     pull: async (controller) => {
       const { done, value } = await caller.run(next);
       if (done !== true) return controller.enqueue(value);
-      caller.answered();
+      caller.onResponse();
       controller.close();
     },
     // The caller has closed the connection.
     cancel: async () => {
       await caller.run(() => parts.return()).catch(failed);
-      caller.answered();
+      caller.onResponse();
     },
   });
 }
 
-interface RefusalOptions {
+interface RejectionOptions {
   readonly contentType: string;
   readonly challenge: string;
   readonly failed: (error: unknown) => void;
 }
 
-function refusal(error: unknown, { contentType, challenge, failed }: RefusalOptions): Response {
+function rejectionOf(error: unknown, { contentType, challenge, failed }: RejectionOptions): Response {
   const known = error instanceof HttpError ? error : new HttpError(500, 'Internal Server Error');
   if (known !== error) failed(error);
   const body = JSON.stringify({ error_code: known.code, message: known.message });
@@ -215,13 +215,13 @@ async function* bodyOf(request: Request, env: Environment): AsyncGenerator<Uint8
 
 type CallSource = Pick<Call, 'request' | 'bytes' | 'part' | 'hold'> & {
   readonly route: Route;
-  readonly mostBodyBytes: number;
+  readonly maxBodyBytes: number;
 };
 
-function callOf({ request, bytes, part, hold, route, mostBodyBytes }: CallSource): Call {
+function callOf({ request, bytes, part, hold, route, maxBodyBytes }: CallSource): Call {
   const { searchParams } = new URL(request.url);
   const readBody = async (): Promise<unknown> => {
-    const text = await readText({ request, bytes, hold }, mostBodyBytes);
+    const text = await readText({ request, bytes, hold }, maxBodyBytes);
     const value =
       text.trim() === '' ? undefined : readJsonText(text, 'the body', { counted: (count) => hold(count * valueBytes) });
     if (route.body === undefined) return value;
@@ -252,14 +252,14 @@ function callOf({ request, bytes, part, hold, route, mostBodyBytes }: CallSource
 }
 
 /** Refuses a body as soon as it is too long, whatever length its header claims. */
-async function readText({ request, bytes: body, hold }: BodySource, mostBytes: number): Promise<string> {
+async function readText({ request, bytes: body, hold }: BodySource, maxBytes: number): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   try {
     for await (const chunk of body) {
       bytes += chunk.byteLength;
       hold(chunk.byteLength);
-      if (bytes > mostBytes) throw new HttpError(413, `the body is longer than ${mostBytes} bytes`);
+      if (bytes > maxBytes) throw new HttpError(413, `the body is longer than ${maxBytes} bytes`);
       chunks.push(chunk);
     }
     const decoder = new BodyDecoder(request.headers.get('content-type'));

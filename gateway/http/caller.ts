@@ -29,7 +29,7 @@ export class Caller {
     return current.getStore();
   }
 
-  run<Answer>(work: () => Answer): Answer {
+  run<HttpHandler>(work: () => HttpHandler): HttpHandler {
     return current.run(this, work);
   }
 
@@ -43,7 +43,7 @@ export class Caller {
     return true;
   }
 
-  answered(): void {
+  onResponse(): void {
     for (const free of this.#used.values()) free();
     this.#used.clear();
   }

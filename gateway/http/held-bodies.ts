@@ -7,18 +7,18 @@ export type Hold = (bytes: number) => void;
 
 /** What all requests together hold of bodies that are still arriving has a limit, and so has each user's share. */
 export class HeldBodies {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   #bytes = 0;
   readonly #bytesOfUser = new Map<string, number>();
 
-  constructor(mostBytes: number) {
-    this.#mostBytes = mostBytes;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   /** For the request of one caller. When it is answered, everything is given back. */
   of(caller: Caller): Hold {
     let own = 0;
-    let isAnswered = false;
+    let hasResponse = false;
     const add = (bytes: number): void => {
       own += bytes;
       this.#bytes += bytes;
@@ -27,16 +27,16 @@ export class HeldBodies {
       if (held === 0) this.#bytesOfUser.delete(caller.user);
       else this.#bytesOfUser.set(caller.user, held);
     };
-    const answered = (): void => {
+    const onResponse = (): void => {
       add(-own);
-      isAnswered = true;
+      hasResponse = true;
     };
     return (bytes) => {
-      if (isAnswered) return;
-      caller.uses(this, answered);
+      if (hasResponse) return;
+      caller.uses(this, onResponse);
       add(bytes);
       const held = caller.user === null ? 0 : (this.#bytesOfUser.get(caller.user) ?? 0);
-      if (bytes > 0 && !isWithinShare(held, this.#bytes, this.#mostBytes))
+      if (bytes > 0 && !isWithinShare(held, this.#bytes, this.#maxBytes))
         throw new HttpError(503, 'too many long bodies arrive at the same time: try again');
     };
   }

@@ -5,21 +5,21 @@ import type { BodySource } from './route.ts';
 
 /**
  * The objects of a body with one JSON object after the other, as they arrive. Throws HttpError for an object longer
- * than `mostLength`, and for anything else between the objects. The texts are held until the caller gives them back.
+ * than `maxLength`, and for anything else between the objects. The texts are held until the caller gives them back.
  */
 export async function* jsonObjects(
   { request, bytes, hold }: BodySource,
-  mostLength: number,
+  maxLength: number,
 ): AsyncGenerator<string, void, void> {
   const decoder = new BodyDecoder(request.headers.get('content-type'));
-  const found = new ObjectFinder(mostLength, hold);
+  const found = new ObjectFinder(maxLength, hold);
   for await (const chunk of bytes) yield* found.add(decoder.text(chunk));
   yield* found.add(decoder.end());
   found.end();
 }
 
 class ObjectFinder {
-  readonly #mostLength: number;
+  readonly #maxLength: number;
   readonly #hold: Hold;
   /** Parts of the object that is being read. */
   #parts: string[] = [];
@@ -28,8 +28,8 @@ class ObjectFinder {
   #isInText = false;
   #isEscaped = false;
 
-  constructor(mostLength: number, hold: Hold) {
-    this.#mostLength = mostLength;
+  constructor(maxLength: number, hold: Hold) {
+    this.#maxLength = maxLength;
     this.#hold = hold;
   }
 
@@ -67,8 +67,8 @@ class ObjectFinder {
 
   #keep(part: string): void {
     this.#length += part.length;
-    if (this.#length > this.#mostLength)
-      throw new HttpError(413, `a JSON object is longer than ${this.#mostLength} characters`);
+    if (this.#length > this.#maxLength)
+      throw new HttpError(413, `a JSON object is longer than ${this.#maxLength} characters`);
     this.#hold(part.length);
     this.#parts.push(part);
   }

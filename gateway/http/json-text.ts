@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { HttpError } from './http-error.ts';
 
 /** Code that works on values calls itself for each level. */
-const mostLevels = 1000;
+const maxLevels = 1000;
 /** A value can take two bytes of text and fifty times as much memory, so the length of a text is no limit. */
 const usualMaxValues = 1_000_000;
 
@@ -54,7 +54,7 @@ export function readJsonText(
   what = 'the body',
   { maxValues = usualMaxValues, counted }: ValueLimit = {},
 ): unknown {
-  if (text.length > mostLevels) {
+  if (text.length > maxLevels) {
     const valueCount = countValues(text, what, maxValues);
     counted?.(valueCount);
   }
@@ -139,7 +139,7 @@ function countValues(text: string, what: string, maxValues: number): number {
     else if (sign === ']' || sign === '}') level--;
     else if (sign === '[' || sign === '{') {
       count++;
-      if (++level > mostLevels) throw new HttpError(400, `${what} has more than ${mostLevels} levels`);
+      if (++level > maxLevels) throw new HttpError(400, `${what} has more than ${maxLevels} levels`);
     }
   }
   if (count > maxValues) throw new HttpError(413, `${what} has more than ${maxValues} values`);

@@ -5,7 +5,7 @@ import { createAdaptorServer } from '@hono/node-server';
 import { isLoopback } from '../../engine/base/host-address.ts';
 import { namesThisMachine } from '../../engine/io/net/loopback.ts';
 import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
-import type { Answer } from './application.ts';
+import type { HttpHandler } from './application.ts';
 import { type CertificateSource, followCertificates, httpsOptions } from './certificates.ts';
 
 export interface HttpListener {
@@ -49,14 +49,14 @@ export const gatewayLimits = {
 /** Rejects with the system's error if it cannot listen, and with a KeyStoreError if it has no certificate. */
 export async function listen(
   { host, port, isEncrypted }: HttpListener,
-  answer: Answer,
+  respond: HttpHandler,
   { hosts = { allowed: [], isOpen: false }, certificates, failed = () => undefined }: HttpSettings = {},
 ): Promise<HttpService> {
   const { allowed, isOpen } = hosts;
   const isLocal = isLoopback(host) || isOpen;
   const encryption = isEncrypted === true ? await encryptionOf(certificates) : undefined;
   const server = createAdaptorServer({
-    fetch: (request, env) => refusePages(request, isLocal, allowed) ?? answer(request, env.incoming),
+    fetch: (request, env) => refusePages(request, isLocal, allowed) ?? respond(request, env.incoming),
     // Node's own `Response` makes a stream of each text, which takes longer than most answers.
     overrideGlobalObjects: true,
     ...(encryption !== undefined && { createServer }),

@@ -64,14 +64,14 @@ export function mapOf<Value>(values: Shape<Value>): Shape<Readonly<Record<string
   };
 }
 
-export function listOf<Item>(items: Shape<Item>, least = 0, most = Number.MAX_SAFE_INTEGER): Shape<readonly Item[]> {
-  const limits = { ...(least > 0 && { minItems: least }), ...(most < Number.MAX_SAFE_INTEGER && { maxItems: most }) };
+export function listOf<Item>(items: Shape<Item>, min = 0, max = Number.MAX_SAFE_INTEGER): Shape<readonly Item[]> {
+  const limits = { ...(min > 0 && { minItems: min }), ...(max < Number.MAX_SAFE_INTEGER && { maxItems: max }) };
   return {
     schema: { type: 'array', items: items.schema, ...limits },
     read: (value, name) => {
       if (!Array.isArray(value)) return refuse(value, name, 'a list');
-      if (value.length < least || value.length > most)
-        throw new HttpError(422, `${name} must have ${least} to ${most} items, not ${value.length}`);
+      if (value.length < min || value.length > max)
+        throw new HttpError(422, `${name} must have ${min} to ${max} items, not ${value.length}`);
       return value.map((each) => items.read(each, name));
     },
   };
@@ -124,18 +124,18 @@ export const scalar: Shape<string> = {
 };
 
 /** A whole number. Without limits it has 53 bits. */
-export function whole(least = Number.MIN_SAFE_INTEGER, most = Number.MAX_SAFE_INTEGER): Shape<number> {
+export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): Shape<number> {
   const limits = {
-    ...(least > Number.MIN_SAFE_INTEGER && { minimum: least }),
-    ...(most < Number.MAX_SAFE_INTEGER && { maximum: most }),
+    ...(min > Number.MIN_SAFE_INTEGER && { minimum: min }),
+    ...(max < Number.MAX_SAFE_INTEGER && { maximum: max }),
   };
-  const expected = `a whole number${rangeText(least, most)}`;
+  const expected = `a whole number${rangeText(min, max)}`;
   return {
     schema: { type: 'integer', ...limits },
     read: (value, name) => {
       // 5.0 is one, too.
       const number = value instanceof WrittenNumber ? Number(value) : value;
-      const isWhole = Number.isSafeInteger(number) && (number as number) >= least && (number as number) <= most;
+      const isWhole = Number.isSafeInteger(number) && (number as number) >= min && (number as number) <= max;
       return isWhole ? (number as number) : refuse(value, name, expected);
     },
   };
@@ -188,9 +188,9 @@ function orNull(schema: Shape<unknown>['schema']): Shape<unknown>['schema'] {
   };
 }
 
-function rangeText(least: number, most: number): string {
-  if (least === Number.MIN_SAFE_INTEGER) return '';
-  return most === Number.MAX_SAFE_INTEGER ? ` from ${least} on` : ` from ${least} to ${most}`;
+function rangeText(min: number, max: number): string {
+  if (min === Number.MIN_SAFE_INTEGER) return '';
+  return max === Number.MAX_SAFE_INTEGER ? ` from ${min} on` : ` from ${min} to ${max}`;
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

@@ -11,7 +11,7 @@ export interface OpenIdSettings {
 }
 
 /** What ties the provider's answer to the browser that was sent there. */
-export interface LogInChecks {
+export interface AuthenticationChecks {
   readonly state: string;
   readonly nonce: string;
   /** The secret behind the challenge (PKCE). */
@@ -26,7 +26,7 @@ export interface OpenIdTokens {
   readonly refreshToken: string | null;
 }
 
-const answerSeconds = 10;
+const responseSeconds = 10;
 /** For a token that does not tell when it ends. Brokers refuse it earlier if they must. */
 const usualLifeMs = 5 * 60_000;
 
@@ -41,13 +41,13 @@ export class OpenIdProvider {
     this.settings = settings;
   }
 
-  async newChecks(): Promise<LogInChecks> {
+  async newChecks(): Promise<AuthenticationChecks> {
     const { randomNonce, randomPKCECodeVerifier, randomState } = await loadClient();
     return { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier() };
   }
 
   /** The page where the browser logs in. From there it comes back to `returnTo`. */
-  async logInPage({ state, nonce, verifier }: LogInChecks, returnTo: URL): Promise<URL> {
+  async loginPage({ state, nonce, verifier }: AuthenticationChecks, returnTo: URL): Promise<URL> {
     const { buildAuthorizationUrl, calculatePKCECodeChallenge } = await loadClient();
     return buildAuthorizationUrl(await this.configured(), {
       redirect_uri: returnTo.href,
@@ -60,18 +60,18 @@ export class OpenIdProvider {
   }
 
   /** @param answer the address with which the browser came back. */
-  async tokensFor(answer: URL, { state, nonce, verifier }: LogInChecks): Promise<OpenIdTokens> {
+  async tokensFor(response: URL, { state, nonce, verifier }: AuthenticationChecks): Promise<OpenIdTokens> {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
     const configuration = await this.configured();
-    return tokensIn(await this.asClient(() => authorizationCodeGrant(configuration, answer, checks)));
+    return tokensIn(await this.asClient(() => authorizationCodeGrant(configuration, response, checks)));
   }
 
   async renewed(refreshToken: string): Promise<OpenIdTokens> {
     const { refreshTokenGrant } = await loadClient();
     const configuration = await this.configured();
-    const answer = await this.asClient(() => refreshTokenGrant(configuration, refreshToken));
-    return tokensIn({ refresh_token: refreshToken, ...answer });
+    const response = await this.asClient(() => refreshTokenGrant(configuration, refreshToken));
+    return tokensIn({ refresh_token: refreshToken, ...response });
   }
 
   /** Does nothing if the provider has no revocation endpoint (RFC 7009). */
@@ -100,7 +100,7 @@ export class OpenIdProvider {
   }
 
   /** A provider may register each client for one of the two methods, so the other one is tried after a refusal. */
-  private async asClient<Answer>(request: () => Promise<Answer>): Promise<Answer> {
+  private async asClient<Response>(request: () => Promise<Response>): Promise<Response> {
     try {
       return await request();
     } catch (error) {
@@ -124,7 +124,7 @@ export class OpenIdProvider {
     const { issuer, clientId, clientSecret } = this.settings;
     const url = new URL(issuer);
     return discovery(url, clientId, {}, clientSecret === null ? None() : await this.secretAuth(clientSecret), {
-      timeout: answerSeconds,
+      timeout: responseSeconds,
       ...(url.protocol === 'http:' && { execute: [allowInsecureRequests] }),
     });
   }
@@ -144,7 +144,7 @@ function refused(error: Error & { cause?: unknown; error?: string; error_descrip
   throw new HttpError(50201, `the log-in at the OpenID provider failed: ${reason}`);
 }
 
-interface TokenAnswer {
+interface TokenResponse {
   readonly access_token: string;
   readonly id_token?: string;
   readonly refresh_token?: string;
@@ -152,8 +152,8 @@ interface TokenAnswer {
 }
 
 /** Brokers check JSON web tokens. Some providers' access tokens are none, but the ID token always is one. */
-function tokensIn(answer: TokenAnswer): OpenIdTokens {
-  const { access_token: access, id_token: id, refresh_token: refreshToken = null, expires_in: seconds } = answer;
+function tokensIn(response: TokenResponse): OpenIdTokens {
+  const { access_token: access, id_token: id, refresh_token: refreshToken = null, expires_in: seconds } = response;
   const ofAccess = endOf(access);
   const token = ofAccess === undefined && id !== undefined ? id : access;
   const endsAtMs = endOf(token) ?? Date.now() + (seconds === undefined ? usualLifeMs : seconds * 1000);

@@ -5,7 +5,7 @@ import { withFailurePage } from './failure-page.ts';
 import type { OpenIdProvider } from './provider.ts';
 import type { OpenIdSessions } from './sessions.ts';
 
-const logInPath = '/log-in';
+const loginPath = '/log-in';
 const returnPath = '/log-in/done';
 const sessionCookie = 'millrace_session';
 const stateCookie = 'millrace_log_in';
@@ -29,7 +29,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
   return [
     {
       method: 'GET',
-      path: logInPath,
+      path: loginPath,
       isPublic: true,
       summary: 'Sends a browser to the OpenID provider, and later to the page `next`',
       query: { next: 'string' },

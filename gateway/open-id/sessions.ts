@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { evictFromLargestOwner } from '../http/fair-share.ts';
 import { HttpError } from '../http/http-error.ts';
-import type { LogInChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
+import type { AuthenticationChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
 
-interface LogIn extends LogInChecks {
+interface Authentication extends AuthenticationChecks {
   /** The address that began it. */
   readonly owner: string;
   readonly next: string;
@@ -19,14 +19,14 @@ interface Session {
   usedAtMs: number;
 }
 
-const logInMs = 10 * 60_000;
-const mostLogIns = 1000;
-const mostSessions = 2000;
+const loginMs = 10 * 60_000;
+const maxLogins = 1000;
+const maxSessions = 2000;
 const idleMs = 12 * 3_600_000;
 /** A token is renewed so long before it ends. */
 const renewalMs = 30_000;
 
-type Provider = Pick<OpenIdProvider, 'newChecks' | 'logInPage' | 'tokensFor' | 'renewed' | 'revoke'>;
+type Provider = Pick<OpenIdProvider, 'newChecks' | 'loginPage' | 'tokensFor' | 'renewed' | 'revoke'>;
 
 /**
  * Browsers that log in at an OpenID provider. Tokens stay in the gateway, and the browser gets a random name for its
@@ -36,7 +36,7 @@ export class OpenIdSessions {
   private readonly provider: Provider;
   private readonly now: () => number;
   private readonly userOf: (token: string) => string;
-  private readonly logIns = new Map<string, LogIn>();
+  private readonly logins = new Map<string, Authentication>();
   private readonly sessions = new Map<string, Session>();
 
   constructor(provider: Provider, now: () => number = Date.now, userOf: (token: string) => string = () => '') {
@@ -52,9 +52,9 @@ export class OpenIdSessions {
    */
   async begin(next: string, returnTo: URL, owner = ''): Promise<{ readonly state: string; readonly page: URL }> {
     const checks = await this.provider.newChecks();
-    const page = await this.provider.logInPage(checks, returnTo);
-    this.logIns.set(checks.state, { ...checks, owner, next, returnTo, beganAtMs: this.now() });
-    evictFromLargestOwner(this.logIns, mostLogIns);
+    const page = await this.provider.loginPage(checks, returnTo);
+    this.logins.set(checks.state, { ...checks, owner, next, returnTo, beganAtMs: this.now() });
+    evictFromLargestOwner(this.logins, maxLogins);
     return { state: checks.state, page };
   }
 
@@ -66,22 +66,22 @@ export class OpenIdSessions {
    * @param check rejects for a token that must not get a session.
    */
   async finish(
-    answer: URLSearchParams,
+    response: URLSearchParams,
     state: string | undefined,
     check?: (token: string) => Promise<void>,
   ): Promise<{ session: string; next: string }> {
-    const logIn = this.logIns.get(answer.get('state') ?? '');
-    if (logIn === undefined || logIn.state !== state || this.now() - logIn.beganAtMs > logInMs)
+    const login = this.logins.get(response.get('state') ?? '');
+    if (login === undefined || login.state !== state || this.now() - login.beganAtMs > loginMs)
       throw new HttpError(400, 'this log-in has ended, or began in another browser: open the console again');
-    this.logIns.delete(logIn.state);
-    const address = new URL(logIn.returnTo);
-    address.search = answer.toString();
-    const tokens = await this.provider.tokensFor(address, logIn);
+    this.logins.delete(login.state);
+    const address = new URL(login.returnTo);
+    address.search = response.toString();
+    const tokens = await this.provider.tokensFor(address, login);
     await check?.(tokens.token);
     const session = randomBytes(32).toString('base64url');
     this.sessions.set(session, { owner: this.userOf(tokens.token), tokens, renewal: null, usedAtMs: this.now() });
-    evictFromLargestOwner(this.sessions, mostSessions);
-    return { session, next: logIn.next };
+    evictFromLargestOwner(this.sessions, maxSessions);
+    return { session, next: login.next };
   }
 
   /** The token of a session, for an `Authorization` header. Null if the browser has to log in again. */

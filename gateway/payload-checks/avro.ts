@@ -2,9 +2,9 @@ import type { AvroField, AvroSchema } from '../registry/avro/schema.ts';
 import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
 
 /** A record may contain itself, so a value could be nested deeper than the stack allows. */
-const mostLevels = 500;
+const maxLevels = 500;
 /** Empty values take no bytes, so a few bytes could claim any number of them, which readers would have to make. */
-const mostEmptyItems = 100_000;
+const maxEmptyItems = 100_000;
 
 /** Compares values with an Avro schema, without making them. */
 export function avroMisfits(schema: AvroSchema): FindMisfit {
@@ -73,7 +73,7 @@ class AvroWalk {
   }
 
   private nested(schema: Extract<AvroSchema, { kind: 'record' | 'array' | 'map' | 'union' }>): void {
-    if (++this.level > mostLevels) throw this.misfit(`it has more than ${mostLevels} levels`);
+    if (++this.level > maxLevels) throw this.misfit(`it has more than ${maxLevels} levels`);
     const { fields, level } = this;
     fields[level] = null;
     if (schema.kind === 'union') this.value(this.oneOf(schema.branches, 'branch'));
@@ -98,7 +98,7 @@ class AvroWalk {
         this.value(schema);
         if (this.at > before) continue;
         // The others are empty, too.
-        if (items > mostEmptyItems) throw this.misfit(`it has ${items} empty values`);
+        if (items > maxEmptyItems) throw this.misfit(`it has ${items} empty values`);
         break;
       }
     }

@@ -4,7 +4,7 @@ import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
 
 /** How Protobuf encodes a field; the low bits of each tag. */
 const wire = { varint: 0, eightBytes: 1, sized: 2, groupStart: 3, groupEnd: 4, fourBytes: 5 } as const;
-const mostLevels = 100;
+const maxLevels = 100;
 
 const wireOf: Readonly<Partial<Record<ScalarType, number>>> = {
   [ScalarType.DOUBLE]: wire.eightBytes,
@@ -102,13 +102,13 @@ class Walk {
   /** The place of a message, after the places of those that contain it. A zero stands for the first message. */
   path(): number[] {
     const count = this.index();
-    if (count > mostLevels) throw new Misfit(`it names a message within ${count} others`);
+    if (count > maxLevels) throw new Misfit(`it names a message within ${count} others`);
     return count === 0 ? [0] : Array.from({ length: count }, () => this.index());
   }
 
   /** Walks a message that ends at `end`, or with the end of its group. */
   message({ fields, required }: Layout, end: number, level: number, group = 0): void {
-    if (level > mostLevels) throw new Misfit(`it has more than ${mostLevels} levels`);
+    if (level > maxLevels) throw new Misfit(`it has more than ${maxLevels} levels`);
     const found = required.length === 0 ? null : new Set<string>();
     while (true) {
       if (this.at >= end && group === 0) break;

@@ -9,7 +9,7 @@ import type { RegistryState } from '../registry/state.ts';
 import type { SchemaVersion } from '../registry/types.ts';
 
 /** A question of a background thread, which gets the answer on its own channel. */
-export interface SchemaQuestion {
+export interface SchemaRequest {
   readonly replyTo: string;
   readonly number: number;
   readonly subject: string;
@@ -18,7 +18,7 @@ export interface SchemaQuestion {
   readonly fingerprint: string | null;
 }
 
-export type SchemaAnswer =
+export type SchemaResponse =
   | { readonly kind: 'schema'; readonly stored: StoredSchema }
   /** It is still the one with that fingerprint. */
   | { readonly kind: 'same' }
@@ -35,37 +35,37 @@ export interface StoredSchema {
   readonly textBytes: number;
 }
 
-export interface NumberedAnswer {
+export interface NumberedResponse {
   readonly number: number;
-  readonly answer: SchemaAnswer;
+  readonly response: SchemaResponse;
 }
 
 /** Gives schemas to the background threads of this process that compare records with them. */
-export class SchemaAnswers implements Disposable {
+export class SchemaResponses implements Disposable {
   private readonly state: RegistryState;
   private readonly channel: BroadcastChannel;
 
   constructor(address: string, state: RegistryState) {
     this.state = state;
     this.channel = new BroadcastChannel(address);
-    this.channel.onmessage = ({ data }: { data: unknown }) => this.answer(data as SchemaQuestion);
+    this.channel.onmessage = ({ data }: { data: unknown }) => this.respond(data as SchemaRequest);
   }
 
   [Symbol.dispose](): void {
     this.channel.close();
   }
 
-  private answer(question: SchemaQuestion): void {
-    const reply = new BroadcastChannel(question.replyTo);
-    reply.postMessage({ number: question.number, answer: answerTo(this.state, question) } satisfies NumberedAnswer);
+  private respond(request: SchemaRequest): void {
+    const reply = new BroadcastChannel(request.replyTo);
+    reply.postMessage({ number: request.number, response: responseTo(this.state, request) } satisfies NumberedResponse);
     reply.close();
   }
 }
 
-function answerTo(
+function responseTo(
   state: RegistryState,
-  { subject, schema, fingerprint }: Pick<SchemaQuestion, 'subject' | 'schema' | 'fingerprint'>,
-): SchemaAnswer {
+  { subject, schema, fingerprint }: Pick<SchemaRequest, 'subject' | 'schema' | 'fingerprint'>,
+): SchemaResponse {
   const content = state
     .versions(subject)
     .findLast(

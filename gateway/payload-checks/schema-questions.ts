@@ -1,47 +1,47 @@
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
 import { payloadLimits } from '../../engine/base/payload-limits.ts';
-import type { NumberedAnswer, SchemaAnswer, SchemaQuestion } from './schema-answers.ts';
+import type { NumberedResponse, SchemaRequest, SchemaResponse } from './schema-answers.ts';
 
 /** Asks the thread that reads schemas for them. */
-export class SchemaQuestions implements Disposable {
+export class SchemaRequests implements Disposable {
   readonly address: string;
   private readonly replyTo = `millrace-schema-answers-${randomUUID()}`;
-  private readonly questions: BroadcastChannel;
-  private readonly answers: BroadcastChannel;
-  private readonly waiting = new Map<number, (answer: SchemaAnswer | null) => void>();
+  private readonly requests: BroadcastChannel;
+  private readonly responses: BroadcastChannel;
+  private readonly waiting = new Map<number, (response: SchemaResponse | null) => void>();
   private number = 0;
 
   constructor(address: string) {
     this.address = address;
-    this.questions = new BroadcastChannel(address);
-    this.answers = new BroadcastChannel(this.replyTo);
-    this.answers.onmessage = ({ data }: { data: unknown }) => {
-      const { number, answer } = data as NumberedAnswer;
-      this.waiting.get(number)?.(answer);
+    this.requests = new BroadcastChannel(address);
+    this.responses = new BroadcastChannel(this.replyTo);
+    this.responses.onmessage = ({ data }: { data: unknown }) => {
+      const { number, response } = data as NumberedResponse;
+      this.waiting.get(number)?.(response);
     };
     // A thread without a question may end.
-    this.questions.unref();
-    this.answers.unref();
+    this.requests.unref();
+    this.responses.unref();
   }
 
   /** Null if no answer comes in time. */
-  ask(question: Pick<SchemaQuestion, 'subject' | 'schema' | 'fingerprint'>): Promise<SchemaAnswer | null> {
+  ask(request: Pick<SchemaRequest, 'subject' | 'schema' | 'fingerprint'>): Promise<SchemaResponse | null> {
     const number = ++this.number;
     return new Promise((resolve) => {
-      const end = (answer: SchemaAnswer | null): void => {
+      const end = (response: SchemaResponse | null): void => {
         clearTimeout(timer);
         this.waiting.delete(number);
-        resolve(answer);
+        resolve(response);
       };
-      const timer = setTimeout(() => end(null), payloadLimits.answerMs);
+      const timer = setTimeout(() => end(null), payloadLimits.responseMs);
       this.waiting.set(number, end);
-      this.questions.postMessage({ ...question, number, replyTo: this.replyTo } satisfies SchemaQuestion);
+      this.requests.postMessage({ ...request, number, replyTo: this.replyTo } satisfies SchemaRequest);
     });
   }
 
   [Symbol.dispose](): void {
-    this.questions.close();
-    this.answers.close();
+    this.requests.close();
+    this.responses.close();
   }
 }

@@ -26,11 +26,11 @@ export class Deletions {
     const versions = isPermanent ? all : active;
     for (const { version } of versions)
       this.refuseReferenced(subject, version, (each) => each.subject !== subject && (isPermanent || !each.deleted));
-    const answer = versions.map(({ version }) => version);
-    if (!isPermanent) return { records: [{ kind: 'deleteSubject', subject, version: answer.at(-1)! }], answer };
+    const response = versions.map(({ version }) => version);
+    if (!isPermanent) return { records: [{ kind: 'deleteSubject', subject, version: response.at(-1)! }], response };
     if (active.length > 0) throw refused.subjectNotDeleted(subject);
     const records = versions.map(({ version }) => ({ kind: 'schema', subject, version, value: null }) as const);
-    return { records: [...records, ...this.settingsOf(subject)], answer };
+    return { records: [...records, ...this.settingsOf(subject)], response };
   }
 
   /** Throws HttpError. */
@@ -48,14 +48,14 @@ export class Deletions {
     const value = isPermanent ? null : { ...found, deleted: true };
     const isLast = isPermanent && all.length === 1;
     const records = [{ kind: 'schema', subject, version, value } as const, ...(isLast ? this.settingsOf(subject) : [])];
-    return { records, answer: version };
+    return { records, response: version };
   }
 
   /** Throws HttpError if the context has subjects. */
   context(context: string): Decision<undefined> {
     const scope = `:${context}:`;
     if (this.state.subjects.some(isInScope(scope))) throw refused.contextNotEmpty(scope);
-    return { records: [{ kind: 'context', context, isThere: false }], answer: undefined };
+    return { records: [{ kind: 'context', context, isThere: false }], response: undefined };
   }
 
   /** Records that remove what is set for a subject alone. */

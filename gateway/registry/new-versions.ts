@@ -15,7 +15,7 @@ import { defaultContext, isSubjectName, splitSubject } from './subjects.ts';
 import type { Config, SchemaContent, SchemaVersion } from './types.ts';
 
 /** Longer texts would hold this thread. */
-const mostLaidOut = 64 * 1024;
+const maxLaidOut = 64 * 1024;
 
 export interface Registration {
   /** An empty text stands for the schema of the newest version. */
@@ -57,7 +57,7 @@ export class NewVersions {
     const newest = versions.findLast(({ deleted }) => !deleted);
     const whole = withText(sent, newest);
     const same = this.sameAs(subject, registration, whole, isImport);
-    if (same !== undefined && (id === undefined || same.id === id)) return { records: [], answer: same };
+    if (same !== undefined && (id === undefined || same.id === id)) return { records: [], response: same };
     this.settings.refuseReadOnly(subject);
     refuseOtherMode(subject, isImport, id !== undefined);
     if (needsOldTags && newest !== undefined) refuseToCopyTags(newest);
@@ -74,7 +74,7 @@ export class NewVersions {
     const reasons = isImport || isForced ? [] : this.incompatibilities(subject, canonical, versions);
     if (reasons.length > 0) throw refused.incompatible(subject, reasons);
     const stored = { ...canonical, subject, version: number, id: this.idFor(subject, canonical, id), deleted: false };
-    return { records: [...this.recordsBefore(stored), recordOf(stored, stored)], answer: stored };
+    return { records: [...this.recordsBefore(stored), recordOf(stored, stored)], response: stored };
   }
 
   /** Why the schema may not follow these versions, by the subject's settings. Throws HttpError for an invalid schema. */
@@ -135,7 +135,7 @@ export class NewVersions {
   /** A Protobuf schema that an earlier version has stored for another subject keeps its text, and so its id. */
   private asStored(subject: string, sent: SchemaContent, canonical: SchemaContent): SchemaContent {
     const { context } = splitSubject(subject);
-    if (sent.schemaType !== 'PROTOBUF' || sent.schema.length > mostLaidOut) return canonical;
+    if (sent.schemaType !== 'PROTOBUF' || sent.schema.length > maxLaidOut) return canonical;
     if (this.state.idOf(context, canonical) !== undefined) return canonical;
     const earlier = { ...canonical, schema: earlierLayout(sent.schema) };
     return this.state.idOf(context, earlier) === undefined ? canonical : earlier;

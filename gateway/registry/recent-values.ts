@@ -5,13 +5,13 @@ interface Kept<Value> {
 
 /** The values that were used last, by key, up to a total size. */
 export class RecentValues<Value> {
-  readonly #mostSize: number;
+  readonly #maxSize: number;
   /** The one that was used last is at the end. */
   readonly #kept = new Map<string, Kept<Value>>();
   #size = 0;
 
-  constructor(mostSize: number) {
-    this.#mostSize = mostSize;
+  constructor(maxSize: number) {
+    this.#maxSize = maxSize;
   }
 
   get(key: string): Value | undefined {
@@ -28,7 +28,7 @@ export class RecentValues<Value> {
     this.#kept.set(key, { value, size });
     this.#size += size;
     for (const oldest of this.#kept.keys()) {
-      if (this.#size <= this.#mostSize || oldest === key) return;
+      if (this.#size <= this.#maxSize || oldest === key) return;
       this.#remove(oldest);
     }
   }

@@ -159,14 +159,14 @@ function registrationRoute(registry: () => Promise<Registry>): Route {
       const flags = { normalize: call.flag('normalize'), force: call.flag('force') };
       const wanted = registrationOf(await call.body(), flags);
       const known = await registry();
-      const { subject: _, ...answer } = await described(
+      const { subject: _, ...response } = await described(
         known,
         await known.register(subjectOf(call, known), wanted),
         call,
       );
       // Clients that send a compiled file also expect one in the answer.
       const isAsSent = call.text('format') === undefined && wanted.content.schema.trim() !== '';
-      return isAsSent ? { ...answer, schema: wanted.content.schema } : answer;
+      return isAsSent ? { ...response, schema: wanted.content.schema } : response;
     },
   });
 }

@@ -51,7 +51,7 @@ export type ParseSchema = (schema: string, dependencies: readonly Dependency[], 
 export class InvalidSchema extends Error {}
 
 /** The work of a second or two. */
-const mostSteps = 2_000_000;
+const maxSteps = 2_000_000;
 
 export class TooManySteps extends Error {}
 
@@ -59,8 +59,8 @@ export class TooManySteps extends Error {}
 export class Steps {
   #left: number;
 
-  constructor(most = mostSteps) {
-    this.#left = most;
+  constructor(max = maxSteps) {
+    this.#left = max;
   }
 
   /** Throws TooManySteps. */

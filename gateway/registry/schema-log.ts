@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -116,7 +116,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     await this.#until(end!.offset);
   }
 
-  /** Checks the topic without reading it, and reports the result to `checked`. Throws KafkaError and NoAnswer. */
+  /** Checks the topic without reading it, and reports the result to `checked`. Throws KafkaError and NoResponse. */
   async check(): Promise<void> {
     const client = await this.#options.client();
     await this.#problemOf(client, await client.admin.findTopic(this.#options.topic.name));
@@ -137,7 +137,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     this.#isTruncated = false;
   }
 
-  write<Answer>(decide: () => Decision<Answer>): Promise<Answer> {
+  write<Response>(decide: () => Decision<Response>): Promise<Response> {
     const turn = this.#turn.then(() => this.#write(decide));
     // The next write must not fail because of this one.
     this.#turn = turn.catch(() => undefined);
@@ -149,7 +149,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     return this.#reader !== null;
   }
 
-  async #write<Answer>(decide: () => Decision<Answer>): Promise<Answer> {
+  async #write<Response>(decide: () => Decision<Response>): Promise<Response> {
     const endMs = performance.now() + writeTimeoutMs;
     await this.ready();
     const caller = await this.#options.writer();
@@ -160,9 +160,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     for (;;) {
       try {
         const writer = this.#present() ?? (await this.#takeOver(client, endMs));
-        const { records, answer } = decide();
+        const { records, response } = decide();
         if (records.length > 0) await this.#append(client, writer, records);
-        return answer;
+        return response;
       } catch (error) {
         if (!(error instanceof KafkaError && isOusted.has(error.code))) throw error;
         refuseLate(endMs);
@@ -235,12 +235,12 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     // Until an answer comes, this sequence may be in use, and brokers would drop other records with it.
     this.#writer = null;
     // Brokers drop a batch that arrives twice.
-    const answer = await client.call(apiKey.Produce, request, {
+    const response = await client.call(apiKey.Produce, request, {
       leaderOf: { topic, partition: 0 },
       newestVersion: lastProduceWithNames,
       isRepeatable: true,
     });
-    const { errorCode: code, baseOffset, errorMessage } = answer.responses[0]!.partitionResponses[0]!;
+    const { errorCode: code, baseOffset, errorMessage } = response.responses[0]!.partitionResponses[0]!;
     refuseError(code, `topic ${topic}`, errorMessage);
     writer.sequence += encoded.length;
     writer.usedMs = performance.now();
@@ -254,7 +254,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const reader = client.reader({ partitions: [partition], outOfRange: null });
     this.#reader = reader;
     this.#reading = this.#readAll(reader).then(
-      () => this.#ended(new NoAnswer('closed', 'the registry was closed')),
+      () => this.#ended(new NoResponse('closed', 'the registry was closed')),
       async (error) => {
         this.#isTruncated = error instanceof KafkaError && error.code === errorCode.OFFSET_OUT_OF_RANGE;
         this.#reader = null;
@@ -293,7 +293,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   async #until(offset: number): Promise<void> {
     while (this.#applied < offset) {
-      if (this.#reader === null) throw new NoAnswer('disconnected', 'the schemas cannot be read at present');
+      if (this.#reader === null) throw new NoResponse('disconnected', 'the schemas cannot be read at present');
       const waiting = Promise.withResolvers<void>();
       this.#waiting.add(waiting);
       await waiting.promise;

@@ -14,8 +14,8 @@ export function outcomeOf(task: SchemaTask): SchemaOutcome {
   try {
     return { texts: carryOut(task, reader, new Steps()) };
   } catch (error) {
-    const refusal = error instanceof TooManySteps ? refused.invalidSchema(error.message) : error;
-    if (refusal instanceof HttpError) return { code: refusal.code, message: refusal.message };
+    const rejection = error instanceof TooManySteps ? refused.invalidSchema(error.message) : error;
+    if (rejection instanceof HttpError) return { code: rejection.code, message: rejection.message };
     throw error;
   }
 }

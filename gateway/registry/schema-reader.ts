@@ -13,9 +13,9 @@ const formats: Readonly<Record<SchemaType, ParseSchema>> = {
 };
 
 /** Schemas in memory take some twenty times the length of their texts. */
-const mostKeptLength = 4 * 1024 * 1024;
+const maxKeptLength = 4 * 1024 * 1024;
 /** So that many empty ones have a limit, too. */
-const leastLength = 1000;
+const minLength = 1000;
 
 /** A schema with everything that is needed to read it, on any thread. */
 export interface WholeSchema {
@@ -35,7 +35,7 @@ interface Read {
 
 /** Reads schemas, and keeps the most recent ones. */
 export class SchemaReader {
-  readonly #kept = new RecentValues<Read>(mostKeptLength);
+  readonly #kept = new RecentValues<Read>(maxKeptLength);
 
   /** `isNew`: also checks rules that older schemas may break. Throws HttpError for an invalid schema. */
   read(whole: WholeSchema, isNew: boolean): ParsedSchema {
@@ -63,7 +63,7 @@ export class SchemaReader {
 }
 
 function lengthOf({ schema, dependencies }: WholeSchema): number {
-  return dependencies.reduce((sum, each) => sum + each.schema.length, Math.max(leastLength, schema.length));
+  return dependencies.reduce((sum, each) => sum + each.schema.length, Math.max(minLength, schema.length));
 }
 
 /** How much longer reading takes than for the same length in Avro. */

@@ -9,15 +9,15 @@ import type { RegistryState } from './state.ts';
 import { referredSubject } from './subjects.ts';
 import type { SchemaContent, SchemaVersion } from './types.ts';
 
-const mostBytes = 1024 * 1024;
-const mostDependencies = 1000;
-const mostBytesWithDependencies = 16 * mostBytes;
+const maxBytes = 1024 * 1024;
+const maxDependencies = 1000;
+const maxBytesWithDependencies = 16 * maxBytes;
 /** What this thread does itself takes some milliseconds at most. */
 const readingHere = 64 * 1024;
 const stepsHere = 5000;
-const mostResultsLength = 16 * 1024 * 1024;
+const maxResultsLength = 16 * 1024 * 1024;
 /** Each round ends a long task. More are only needed if the subject changes meanwhile. */
-const mostRounds = 20;
+const maxRounds = 20;
 
 /** Carries out a task elsewhere. Throws HttpError. */
 export type LongWork = (task: SchemaTask) => Promise<readonly string[]>;
@@ -41,7 +41,7 @@ export class Schemas {
   readonly #elsewhere: LongWork;
   readonly #reader = new SchemaReader();
   /** Results of long tasks. */
-  readonly #results = new RecentValues<readonly string[]>(mostResultsLength);
+  readonly #results = new RecentValues<readonly string[]>(maxResultsLength);
   readonly #running = new Map<string, Promise<void>>();
   readonly #layouts = new WeakMap<SchemaVersion, Buffer>();
   readonly #normalForms = new WeakMap<SchemaVersion, Buffer>();
@@ -55,8 +55,8 @@ export class Schemas {
    * Calls `work` until it has the results of all long tasks that it needs. It must change nothing before. So a decision
    * is made at one moment, and others can be made while a task runs.
    */
-  async complete<Answer>(work: () => Answer | Promise<Answer>): Promise<Answer> {
-    for (let round = 0; round < mostRounds; round++) {
+  async complete<Response>(work: () => Response | Promise<Response>): Promise<Response> {
+    for (let round = 0; round < maxRounds; round++) {
       try {
         return await work();
       } catch (error) {
@@ -149,7 +149,7 @@ export class Schemas {
 
   #whole(content: SchemaContent, subject: string): WholeSchema {
     const { schemaType, schema } = content;
-    if (Buffer.byteLength(schema) > mostBytes) throw refused.tooLarge(mostBytes);
+    if (Buffer.byteLength(schema) > maxBytes) throw refused.tooLarge(maxBytes);
     try {
       const dependencies = dependenciesOf(this.#state, content, subject);
       const keys = dependencies.map((each) => `${each.name} ${guidOf(textDigestOf(each))}`);
@@ -180,10 +180,10 @@ export function dependenciesOf(state: RegistryState, content: SchemaContent, sub
       const stored = version === -1 ? state.versions(target).at(-1) : state.version(target, version);
       if (stored === undefined)
         throw new InvalidSchema(`no schema reference found for subject "${target}" and version ${version}`);
-      if (seen.size > mostDependencies) throw new InvalidSchema(`more than ${mostDependencies} references`);
+      if (seen.size > maxDependencies) throw new InvalidSchema(`more than ${maxDependencies} references`);
       bytes += stored.schema.length;
-      if (bytes > mostBytesWithDependencies)
-        throw new InvalidSchema(`its references have more than ${mostBytesWithDependencies} bytes`);
+      if (bytes > maxBytesWithDependencies)
+        throw new InvalidSchema(`its references have more than ${maxBytesWithDependencies} bytes`);
       visit(stored, target);
       found.push({ ...stored, name });
     }

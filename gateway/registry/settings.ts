@@ -74,7 +74,7 @@ export class Settings {
     const given = Object.entries(changes).filter(([, each]) => each !== undefined);
     const all = Object.entries({ ...this.state.config(scope), ...Object.fromEntries(given) });
     const value: Config = Object.fromEntries(all.filter(([, each]) => each !== null));
-    return { records: [{ kind: 'config', subject: scope, value }], answer: value };
+    return { records: [{ kind: 'config', subject: scope, value }], response: value };
   }
 
   /** Takes back all settings of a scope, and returns them. Throws HttpError. */
@@ -84,7 +84,7 @@ export class Settings {
     if (before === undefined) throw refused.subjectNotFound(scope);
     const records =
       this.state.config(scope) === undefined ? [] : [{ kind: 'config', subject: scope, value: null } as const];
-    return { records, answer: before };
+    return { records, response: before };
   }
 
   /**
@@ -95,7 +95,7 @@ export class Settings {
     if (mode === 'FORWARD' && !isGlobalScope(scope)) throw refused.forwardNotGlobal();
     if (mode === 'IMPORT' && this.modeFor(scope) !== 'IMPORT' && !isForced && this.hasSchemas(scope))
       throw refused.notPermitted('Cannot import since found existing subjects');
-    return { records: [{ kind: 'mode', subject: scope, value: mode }], answer: undefined };
+    return { records: [{ kind: 'mode', subject: scope, value: mode }], response: undefined };
   }
 
   /** Returns the earlier mode. `isForAll`: also those of the subjects in a context. Throws HttpError. */
@@ -105,7 +105,7 @@ export class Settings {
     const { context, name } = splitSubject(scope);
     const isWithin = (other: string): boolean => isForAll && name === '' && splitSubject(other).context === context;
     const scopes = this.state.scopesWithMode.filter((each) => each === scope || isWithin(each));
-    return { records: scopes.map((subject) => ({ kind: 'mode', subject, value: null })), answer: before };
+    return { records: scopes.map((subject) => ({ kind: 'mode', subject, value: null })), response: before };
   }
 
   private hasSchemas(scope: string): boolean {

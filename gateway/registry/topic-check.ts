@@ -14,7 +14,7 @@ const rebuild =
 
 /**
  * Why a registry must not use this topic; null if it may. A registry that misses a schema would assign its id to another
- * one. Throws KafkaError and NoAnswer.
+ * one. Throws KafkaError and NoResponse.
  */
 export async function schemaTopicProblem(client: Client, topic: KnownTopic): Promise<RegistryWarning | null> {
   const { name } = topic;

@@ -9,7 +9,7 @@ import { type RegistryWarning, schemaTopicProblem } from './topic-check.ts';
 
 const maxNamedContexts = 10;
 
-/** What an operator must know about the schemas of a cluster. Throws KafkaError and NoAnswer. */
+/** What an operator must know about the schemas of a cluster. Throws KafkaError and NoResponse. */
 export async function registryWarnings(client: Client, name: string): Promise<RegistryWarning[]> {
   const topic = await client.admin.findTopic(name);
   if (topic === null) return [];
@@ -18,7 +18,7 @@ export async function registryWarnings(client: Client, name: string): Promise<Re
   return settingsWarnings(client, name);
 }
 
-/** The contexts whose settings an upgrade has weakened. Throws KafkaError and NoAnswer. */
+/** The contexts whose settings an upgrade has weakened. Throws KafkaError and NoResponse. */
 export async function settingsWarnings(client: Client, name: string): Promise<RegistryWarning[]> {
   if ((await client.admin.findTopic(name)) === null) return [];
   const state = new RegistryState();

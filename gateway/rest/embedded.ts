@@ -74,13 +74,13 @@ export async function toBytes(
 
 /** Throws HttpError if `value` is not such a text: decoding it would lose something. */
 export function bytesOfBase64(value: unknown): Uint8Array {
-  const refusal = () => new HttpError(codes.invalidValue, `not a valid base64 text: ${writeJson(value).slice(0, 100)}`);
-  if (typeof value !== 'string') throw refusal();
+  const errorOf = () => new HttpError(codes.invalidValue, `not a valid base64 text: ${writeJson(value).slice(0, 100)}`);
+  if (typeof value !== 'string') throw errorOf();
   const bytes = Buffer.from(value, 'base64');
   const given = value.replace(/\s+/g, '').replaceAll('-', '+').replaceAll('_', '/');
   const exact = bytes.toString('base64');
   // The signs that fill up the end may be left out.
-  if (given !== exact && given !== exact.replace(/=+$/, '')) throw refusal();
+  if (given !== exact && given !== exact.replace(/=+$/, '')) throw errorOf();
   return bytes;
 }
 

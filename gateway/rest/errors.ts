@@ -1,4 +1,4 @@
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { MissingField } from '../http/shapes.ts';
@@ -19,14 +19,14 @@ const known: ReadonlyMap<number, number> = new Map([
 ]);
 
 /** The proxy's answer to an error of the cluster; undefined for errors of the proxy itself. */
-export function refusalOf(error: unknown): HttpError | undefined {
+export function errorOf(error: unknown): HttpError | undefined {
   if (error instanceof RangeError) return new HttpError(400, error.message);
-  if (error instanceof NoAnswer) return new HttpError(50003, error.message);
+  if (error instanceof NoResponse) return new HttpError(50003, error.message);
   if (!(error instanceof KafkaError)) return undefined;
   return new HttpError(known.get(error.code) ?? (error.isRetriable ? 50003 : 40002), error.text);
 }
 
 /** Version 3 answers to a missing field as to one of a wrong type. */
-export function refusalOfV3(error: unknown): HttpError | undefined {
-  return error instanceof MissingField ? new HttpError(400, error.message) : refusalOf(error);
+export function errorOfV3(error: unknown): HttpError | undefined {
+  return error instanceof MissingField ? new HttpError(400, error.message) : errorOf(error);
 }

@@ -2,13 +2,13 @@ import type { KnownPartition } from '../../client/cluster.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** The places in so many partitions fit into the header or the address with which a caller goes on. */
-const mostPartitions = 1000;
+const maxPartitions = 1000;
 
 /** All partitions of a topic, or the one that a caller names. Throws HttpError. */
 export function chosenPartitions(all: readonly KnownPartition[], only: number | undefined): readonly KnownPartition[] {
   const chosen = only === undefined ? all : all.filter(({ partition }) => partition === only);
   if (chosen.length === 0) throw new HttpError(40402, 'Partition not found.');
-  if (chosen.length > mostPartitions)
-    throw new HttpError(400, `the topic has more than ${mostPartitions} partitions: choose one with partition=N`);
+  if (chosen.length > maxPartitions)
+    throw new HttpError(400, `the topic has more than ${maxPartitions} partitions: choose one with partition=N`);
   return chosen;
 }

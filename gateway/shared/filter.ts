@@ -11,8 +11,8 @@ import { WrittenNumber, writeJson } from '../http/json-text.ts';
  */
 export type Filter = (record: object) => boolean;
 
-const mostLength = 2000;
-const mostLevels = 50;
+const maxLength = 2000;
+const maxLevels = 50;
 const token =
   /\s*(?:("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(-?\d+(?:\.\d+)?)|([A-Za-z_$][\w$-]*)|(==|!=|<=|>=|&&|\|\||[<>~!().[\]]))/y;
 
@@ -25,7 +25,7 @@ type Value = (record: object) => unknown;
 
 /** Throws HttpError with the place of the mistake. */
 export function parseFilter(text: string): Filter {
-  if (text.length > mostLength) throw new HttpError(400, `a filter has at most ${mostLength} characters`);
+  if (text.length > maxLength) throw new HttpError(400, `a filter has at most ${maxLength} characters`);
   return new Parser(tokensOf(text)).whole();
 }
 
@@ -82,7 +82,7 @@ class Parser {
   }
 
   #not(): Filter {
-    if (++this.#level > mostLevels) fail('too many brackets');
+    if (++this.#level > maxLevels) fail('too many brackets');
     try {
       if (this.#takes('!')) {
         const inner = this.#not();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
-import { ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
 import { versions } from '../support/clients/messages.ts';
 import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
@@ -226,7 +226,7 @@ class Run {
         .call<CreateTopicsResponse>(nodeId, apiKey.CreateTopics, versions.createTopics, message, 11_000)
         .then(({ topics }) => `error ${topics[0].errorCode}: ${topics[0].errorMessage}`)
         .catch((error: unknown) => {
-          if (error instanceof NoAnswer) return error.message;
+          if (error instanceof NoResponse) return error.message;
           throw error;
         });
       if (why.startsWith('error 0:') || why.startsWith('error 36:')) return;

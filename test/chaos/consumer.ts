@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { type ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { type ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
 import { fetchMessage, recordsIn, versions } from '../support/clients/messages.ts';
 import type { SeenRecord } from './history.ts';
 import type { Recorder } from './recorder.ts';
@@ -77,20 +77,20 @@ export class ChaosConsumer {
     partition: number,
     position: number,
   ): Promise<{ readonly records: SeenRecord[]; readonly highWatermark: number } | null> {
-    let answer: FetchResponse;
+    let response: FetchResponse;
     try {
       const leader = await this.#client.leaderOf(this.#topic, partition);
       if (leader === null) return null;
       const message = fetchMessage(this.#topic, new Map([[partition, position]]), { maxWaitMs });
-      answer = await this.#client.call(leader, apiKey.Fetch, versions.fetch, message, fetchTimeoutMs);
+      response = await this.#client.call(leader, apiKey.Fetch, versions.fetch, message, fetchTimeoutMs);
     } catch (error) {
-      if (!(error instanceof NoAnswer)) throw error;
+      if (!(error instanceof NoResponse)) throw error;
       this.#client.forgetLeader(this.#topic, partition);
       return null;
     }
-    const found = answer.responses[0]?.partitions[0];
+    const found = response.responses[0]?.partitions[0];
     if (found === undefined || found.errorCode !== 0) {
-      const code = found?.errorCode ?? answer.errorCode;
+      const code = found?.errorCode ?? response.errorCode;
       this.#client.forgetLeader(this.#topic, partition);
       if (!retried.has(code)) this.#surprise(partition, position, errorName(code) ?? `error ${code}`);
       return null;

@@ -3,7 +3,7 @@ import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '#engine/base/random.ts';
-import { type ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { type ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
 import { pick } from '../support/samples/seeded-random.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { TimeLimit } from './time-limit.ts';
@@ -127,7 +127,7 @@ export async function untilWhole({ cluster, client, topic }: FaultContext, timeo
   // The metadata log grows also where nothing happens: who has what was committed after its start is back.
   let wanted = Number.POSITIVE_INFINITY;
   for (;;) {
-    const quorum = await client.quorum().catch(ignoreNoAnswer);
+    const quorum = await client.quorum().catch(ignoreNoResponse);
     if (quorum !== null) {
       wanted = Math.min(wanted, quorum.highWatermark + 1);
       if (cluster.controllers.every(({ nodeId }) => (quorum.ends.get(nodeId) ?? -1) >= wanted)) break;
@@ -148,7 +148,7 @@ export async function untilInSync(
   const limit = new TimeLimit(timeoutMs);
   const wanted = Math.min(3, replicas);
   while (!limit.isOver) {
-    const isr = await client.isrOf(topic).catch(ignoreNoAnswer);
+    const isr = await client.isrOf(topic).catch(ignoreNoResponse);
     if (isr !== null && isr.size > 0 && [...isr.values()].every((nodes) => nodes.length >= wanted)) return true;
     await sleep(200);
   }
@@ -211,12 +211,12 @@ function minority({ cluster, random }: FaultContext): number[] {
 }
 
 async function controllerOf(context: FaultContext): Promise<number> {
-  const found = await context.client.activeController().catch(ignoreNoAnswer);
+  const found = await context.client.activeController().catch(ignoreNoResponse);
   return found ?? pick(context.random, context.cluster.controllers).nodeId;
 }
 
 async function leaderOf({ client, cluster, random, topic }: FaultContext): Promise<number> {
-  const found = await client.leaderOf(topic, 0).catch(ignoreNoAnswer);
+  const found = await client.leaderOf(topic, 0).catch(ignoreNoResponse);
   return found ?? pick(random, cluster.brokers).nodeId;
 }
 
@@ -224,14 +224,14 @@ async function untilAnotherLeads({ client, topic }: FaultContext, former: number
   const limit = new TimeLimit(electionTimeoutMs);
   while (!limit.isOver) {
     client.forgetLeader(topic, 0);
-    const leader = await client.leaderOf(topic, 0).catch(ignoreNoAnswer);
+    const leader = await client.leaderOf(topic, 0).catch(ignoreNoResponse);
     if (leader !== null && leader !== former) return;
     await sleep(100);
   }
 }
 
-function ignoreNoAnswer(error: unknown): null {
-  if (error instanceof NoAnswer) return null;
+function ignoreNoResponse(error: unknown): null {
+  if (error instanceof NoResponse) return null;
   throw error;
 }
 

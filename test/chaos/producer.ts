@@ -4,14 +4,14 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { type ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { type ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
 import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
 import type { SendOutcome } from './history.ts';
 import type { Recorder } from './recorder.ts';
 
 const requestTimeoutMs = 4000;
 const retryMs = 50;
-const mostValues = 3;
+const maxValues = 3;
 
 /** The batch was not written, and may be sent again. */
 const notWritten: ReadonlySet<number> = new Set([
@@ -69,7 +69,7 @@ export class ChaosProducer {
 
   async run(): Promise<void> {
     while (!this.#recorder.isStopping) {
-      const count = 1 + (this.#nextValue % mostValues);
+      const count = 1 + (this.#nextValue % maxValues);
       const values = Array.from({ length: count }, () => `${this.#partition}:${this.id}:${this.#nextValue++}`);
       const startMs = this.#recorder.nowMs();
       const outcome = await this.#send(values);
@@ -110,7 +110,7 @@ export class ChaosProducer {
           else if (!notWritten.has(code)) return this.#surprise(last, values);
         }
       } catch (error) {
-        if (!(error instanceof NoAnswer)) throw error;
+        if (!(error instanceof NoResponse)) throw error;
         last = error.message;
         if (isSent) isPerhapsWritten = true;
       }
@@ -142,29 +142,29 @@ export class ChaosProducer {
     );
     const message = produceMessage([{ topic: this.#topic, partition: this.#partition, records }], this.#acks);
     const timeoutMs = requestTimeoutMs;
-    const answer = await this.#client.call<ProduceResponse>(
+    const response = await this.#client.call<ProduceResponse>(
       leader,
       apiKey.Produce,
       versions.produce,
       { ...message, timeoutMs },
       timeoutMs + 1000,
     );
-    const found = answer.responses[0].partitionResponses[0];
+    const found = response.responses[0].partitionResponses[0];
     return { code: found.errorCode, offset: Number(found.baseOffset) };
   }
 
   async #newIdentity(): Promise<Identity> {
     const message = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
     const leader = (await this.#client.leaderOf(this.#topic, this.#partition)) ?? 0;
-    if (leader === 0) throw new NoAnswer('no leader');
-    const answer = await this.#client.call<InitProducerIdResponse>(
+    if (leader === 0) throw new NoResponse('no leader');
+    const response = await this.#client.call<InitProducerIdResponse>(
       leader,
       apiKey.InitProducerId,
       versions.initProducerId,
       message,
       requestTimeoutMs,
     );
-    if (answer.errorCode !== 0) throw new NoAnswer(`InitProducerId: ${errorName(answer.errorCode)}`);
-    return { producerId: answer.producerId, producerEpoch: answer.producerEpoch };
+    if (response.errorCode !== 0) throw new NoResponse(`InitProducerId: ${errorName(response.errorCode)}`);
+    return { producerId: response.producerId, producerEpoch: response.producerEpoch };
   }
 }

@@ -1,5 +1,5 @@
 /** A gap between two looks that is longer than this was no waiting: nobody could do anything meanwhile. */
-const mostPerLookMs = 1000;
+const maxPerLookMs = 1000;
 
 /**
  * A time limit for what real processes are to do. It counts only while this process runs: a machine that is suspended,
@@ -16,7 +16,7 @@ export class TimeLimit {
   /** To be asked again and again. */
   get isOver(): boolean {
     const nowMs = performance.now();
-    this.#leftMs -= Math.min(nowMs - this.#lastMs, mostPerLookMs);
+    this.#leftMs -= Math.min(nowMs - this.#lastMs, maxPerLookMs);
     this.#lastMs = nowMs;
     return this.#leftMs < 0;
   }

@@ -9,7 +9,7 @@ import { startMillrace } from '../support/nodes/millrace.ts';
 import { absentRequests } from '../support/samples/absent-requests.ts';
 
 /** Transactions, quotas and the share coordinator cannot be switched off. */
-const answeredOtherwise = /Txn|Transactions$|ShareGroupState|AlterClientQuotas|AlterUserScram/;
+const otherResponses = /Txn|Transactions$|ShareGroupState|AlterClientQuotas|AlterUserScram/;
 
 test('absent features are answered as by Apache Kafka without them', async (t) => {
   if (!requireApacheKafka(t)) return;
@@ -29,17 +29,17 @@ test('absent features are answered as by Apache Kafka without them', async (t) =
   }));
   await admin.call(apiKey.UpdateFeatures, 1, { timeoutMs: 60_000, featureUpdates });
   for (const [name, request] of Object.entries(absentRequests)) {
-    if (answeredOtherwise.test(name)) continue;
+    if (otherResponses.test(name)) continue;
     const { key, minVersion, maxVersion } = apiRow(apiKey[name as keyof typeof apiKey])!;
     for (let version = minVersion; version <= maxVersion; version++) {
-      const [answer, expected] = await Promise.all(
+      const [response, expected] = await Promise.all(
         [ours.port, theirs.port].map(async (port) => {
           const client = await TestConnection.connect(port);
           t.after(() => client.close());
           return client.call(key, version, request(version));
         }),
       );
-      assert.deepEqual(answer, expected, `${name} ${version}`);
+      assert.deepEqual(response, expected, `${name} ${version}`);
     }
   }
 });

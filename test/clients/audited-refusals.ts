@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 
 /** From what a node of Apache Kafka printed; `javaFlags` make it print refusals. */
-export function refusalsOfApache(output: string): string[] {
+export function errorsOfApache(output: string): string[] {
   const line = / is Denied operation = (\w+) from host = \S+ on resource = (\w+):LITERAL:(.*) for request = /g;
   return Array.from(output.matchAll(line), ([, operation, type, name]) => textOf(operation!, type!, name!));
 }
 
 /** From the file of `millrace.audit.log`. */
-export function refusalsOfMillrace(file: string): string[] {
+export function errorsOfMillrace(file: string): string[] {
   const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
   return lines.map((line) => {
     const { operation, resource, name } = JSON.parse(line) as Record<'operation' | 'resource' | 'name', string>;

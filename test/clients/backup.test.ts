@@ -2,11 +2,14 @@
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
 import { byLength } from '../support/nodes/run-length.ts';
-import { ownLogIn } from '../support/nodes/sasl-properties.ts';
+import { ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import './backup/contents.ts';
 import './backup/upkeep.ts';
 import { node } from './backup/node.ts';
 import { transactionsAreWhole } from './backup/transactions.ts';
 
 test('a transaction is in a backup whole and with its offsets, or not at all', () =>
-  transactionsAreWhole(() => connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN') }), byLength(8, 100)));
+  transactionsAreWhole(
+    () => connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN') }),
+    byLength(8, 100),
+  ));

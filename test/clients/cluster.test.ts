@@ -50,12 +50,12 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     const controllers = new Set<number>();
     for (let asked = 0; asked < 30 || (controllers.size < ids.length && asked < 3000); asked++) {
       const port = ports[asked % 3]!;
-      const answer = await callOnce<DescribeClusterResponse>(port, apiKey.DescribeCluster, 1, {});
+      const response = await callOnce<DescribeClusterResponse>(port, apiKey.DescribeCluster, 1, {});
       assert.deepEqual(
-        answer.brokers.map(({ brokerId, port: at }) => [brokerId, at]).sort(),
+        response.brokers.map(({ brokerId, port: at }) => [brokerId, at]).sort(),
         ids.map((id) => [id, cluster.portOf(id)]),
       );
-      controllers.add(answer.controllerId);
+      controllers.add(response.controllerId);
     }
     assert.deepEqual(controllers, new Set(ids));
   });
@@ -74,12 +74,12 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     const configs = [{ name: 'log.cleaner.threads', configOperation: 0, value: '2' }];
     for (const [index, port] of ports.entries()) {
       const resources = ids.map((id) => ({ resourceType: 4, resourceName: String(id), configs }));
-      const answer = await callOnce<IncrementalAlterConfigsResponse>(port, apiKey.IncrementalAlterConfigs, 1, {
+      const response = await callOnce<IncrementalAlterConfigsResponse>(port, apiKey.IncrementalAlterConfigs, 1, {
         resources,
       });
       const expected = ids.map((id) => (id === ids[index] ? 0 : errorCode.INVALID_REQUEST));
       assert.deepEqual(
-        answer.responses.map(({ errorCode: code }) => code),
+        response.responses.map(({ errorCode: code }) => code),
         expected,
       );
     }
@@ -89,9 +89,9 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     const given = new Set<bigint>();
     for (let asked = 0; asked < 30; asked++) {
       const request = { transactionalId: null, transactionTimeoutMs: 0, producerId: -1n, producerEpoch: -1 };
-      const answer = await callOnce<InitProducerIdResponse>(ports[asked % 3]!, apiKey.InitProducerId, 4, request);
-      assert.equal(answer.errorCode, 0);
-      given.add(answer.producerId);
+      const response = await callOnce<InitProducerIdResponse>(ports[asked % 3]!, apiKey.InitProducerId, 4, request);
+      assert.equal(response.errorCode, 0);
+      given.add(response.producerId);
     }
     assert.equal(given.size, 30);
   });
@@ -102,11 +102,11 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     const coordinators = new Map<string, number>();
     for (const group of groups) {
       const found = await eventually(async () => {
-        const answer = await callOnce<FindCoordinatorResponse>(ports[0]!, apiKey.FindCoordinator, 4, {
+        const response = await callOnce<FindCoordinatorResponse>(ports[0]!, apiKey.FindCoordinator, 4, {
           keyType: 0,
           coordinatorKeys: [group],
         });
-        return answer.coordinators[0]!.errorCode === 0 ? answer.coordinators[0] : undefined;
+        return response.coordinators[0]!.errorCode === 0 ? response.coordinators[0] : undefined;
       }, `the coordinator of ${group}`);
       assert.equal(found.port, cluster.portOf(found.nodeId));
       coordinators.set(group, found.nodeId);
@@ -124,13 +124,13 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     for (const [group, coordinator] of coordinators) {
       for (const id of ids) {
         const code = await eventually(async () => {
-          const answer = await callOnce<{ topics: { partitions: { errorCode: number }[] }[] }>(
+          const response = await callOnce<{ topics: { partitions: { errorCode: number }[] }[] }>(
             cluster.portOf(id),
             apiKey.OffsetCommit,
             7,
             commit(group),
           );
-          const found = answer.topics[0]!.partitions[0]!.errorCode;
+          const found = response.topics[0]!.partitions[0]!.errorCode;
           return found === errorCode.COORDINATOR_LOAD_IN_PROGRESS ? undefined : found;
         }, `an answer of ${group}`);
         assert.equal(code, id === coordinator ? 0 : errorCode.NOT_COORDINATOR, `${group} on ${id}`);
@@ -138,8 +138,8 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     }
     const listed: string[] = [];
     for (const port of ports) {
-      const answer = await callOnce<ListGroupsResponse>(port, apiKey.ListGroups, 4, { statesFilter: [] });
-      listed.push(...answer.groups.map(({ groupId }) => groupId));
+      const response = await callOnce<ListGroupsResponse>(port, apiKey.ListGroups, 4, { statesFilter: [] });
+      listed.push(...response.groups.map(({ groupId }) => groupId));
     }
     assert.deepEqual(listed.sort(), [...groups].sort());
   });
@@ -161,8 +161,8 @@ test('the active controller is killed: the others go on, and it comes back as on
   assert.ok(others.includes(second as never), `${second} leads`);
   await cluster.node(first).start();
   await eventually(async () => {
-    const answer = await callOnce<DescribeClusterResponse>(port, apiKey.DescribeCluster, 1, {});
-    return answer.brokers.length === 3 ? true : undefined;
+    const response = await callOnce<DescribeClusterResponse>(port, apiKey.DescribeCluster, 1, {});
+    return response.brokers.length === 3 ? true : undefined;
   }, 'a cluster of three');
   const { topics } = await metadata(cluster.portOf(first), 'before', 'midway', 'after');
   assert.deepEqual(
@@ -178,8 +178,8 @@ test('a broker that is stopped lets its leaderships go first, and clients are no
     await cluster.node(id).stop();
     for (const each of left) {
       await eventually(async () => {
-        const answer = await callOnce<DescribeClusterResponse>(cluster.portOf(each), apiKey.DescribeCluster, 1, {});
-        return answer.brokers.every(({ brokerId }) => left.includes(brokerId as never)) ? true : undefined;
+        const response = await callOnce<DescribeClusterResponse>(cluster.portOf(each), apiKey.DescribeCluster, 1, {});
+        return response.brokers.every(({ brokerId }) => left.includes(brokerId as never)) ? true : undefined;
       }, `${id} is gone on ${each}`);
     }
     // Two of three still are a quorum.

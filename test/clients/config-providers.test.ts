@@ -43,11 +43,11 @@ test('values are filled in as by Apache Kafka, and refused only where it refuses
   const source = join(import.meta.dirname, '../support/apache/java/ProvidedValues.java');
   const { code, stdout, stderr } = await runTool(source, [file, asked]);
   assert.equal(code, 0, stderr);
-  const answers = stdout.split('\n').filter((line) => /^(=|refused$)/.test(line));
-  assert.equal(answers.length, texts.length);
+  const responses = stdout.split('\n').filter((line) => /^(=|refused$)/.test(line));
+  assert.equal(responses.length, texts.length);
   let filled = 0;
   for (const [at, text] of texts.entries()) {
-    const theirs = answers[at] === 'refused' ? null : decodeURIComponent(answers[at].slice(1));
+    const theirs = responses[at] === 'refused' ? null : decodeURIComponent(responses[at].slice(1));
     const ours = filledIn(settings, text);
     if (ours === null) assert.ok(theirs === null || /\$\{(env|file|dir):/.test(theirs), `${text} is ${theirs}`);
     else assert.equal(ours, theirs, text);

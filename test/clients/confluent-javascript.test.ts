@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { startBroker } from '../../embed/index.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
-import { untilAnswers } from '../support/nodes/until.ts';
+import { untilResponds } from '../support/nodes/until.ts';
 import { packageFolder } from './npm-packages.ts';
 
 const program = `
@@ -30,7 +30,7 @@ test('@confluentinc/schemaregistry registers schemas, writes by them and reads',
   const cwd = packageFolder('@confluentinc/schemaregistry', '1.10.1');
   const url = `http://127.0.0.1:${await freePort()}`;
   await using _ = await startBroker({ properties: { 'millrace.http.listeners': url } });
-  await untilAnswers(url);
+  await untilResponds(url);
   const { stdout, stderr } = await runCommand(process.execPath, ['-e', program, url], { cwd });
   assert.deepEqual(stdout.trim().split('\n'), ['Eve', '1', 'false', 'numbers-value users-value'], stderr);
 });

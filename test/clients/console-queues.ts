@@ -14,7 +14,7 @@ interface Tour {
   readonly broker: Broker;
   /** A text that must not become a part of the page. */
   readonly markup: string;
-  answer(page: Page, button: string): Promise<string>;
+  respond(page: Page, button: string): Promise<string>;
   picture(page: Page, name: string): Promise<void>;
 }
 
@@ -35,7 +35,7 @@ export async function workWithQueues(tour: Tour): Promise<void> {
 const cellsOf = async (page: Page, text: string): Promise<string[]> =>
   await page.getByRole('row').filter({ hasText: text }).first().getByRole('cell').allInnerTexts();
 
-async function seeShareGroup({ page, broker, markup, answer, picture }: Tour, client: Client): Promise<void> {
+async function seeShareGroup({ page, broker, markup, respond, picture }: Tour, client: Client): Promise<void> {
   const set = new Map([
     ['share.auto.offset.reset', 'earliest'],
     ['share.record.lock.duration.ms', '3600000'],
@@ -60,7 +60,7 @@ async function seeShareGroup({ page, broker, markup, answer, picture }: Tour, cl
   await page.reload();
   await page.locator('form').getByLabel('To', { exact: false }).last().selectOption('latest');
   await page.getByRole('button', { name: 'Set', exact: true }).click();
-  await answer(page, 'Reset them');
+  await respond(page, 'Reset them');
   await page.locator('#lag', { hasText: /^0$/ }).waitFor();
 }
 
@@ -75,7 +75,7 @@ async function failInRetries({ broker, markup }: Tour, client: Client): Promise<
   await broker.read('dlq.jobs', { count: 2 });
 }
 
-async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): Promise<void> {
+async function seeDeadLetters({ page, broker, markup, respond, picture }: Tour): Promise<void> {
   await page.getByRole('link', { name: 'dlq.jobs' }).click();
   const letter = page.getByRole('row').filter({ hasText: 'workers' });
   await letter.getByText('jobs-0 at 0').click();
@@ -92,10 +92,10 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   await picture(page, 'dead-letters');
 
   await letter.getByRole('button', { name: 'Replay' }).click();
-  assert.match(await answer(page, 'Replay it'), /Every group that reads this topic gets it again/);
+  assert.match(await respond(page, 'Replay it'), /Every group that reads this topic gets it again/);
   await letter.getByRole('button', { name: 'Replay again' }).waitFor();
   await page.getByRole('button', { name: 'Replay all' }).click();
-  assert.match(await answer(page, 'Replay them'), /Targets: jobs\.retry \(1 record\)/);
+  assert.match(await respond(page, 'Replay them'), /Targets: jobs\.retry \(1 record\)/);
   await page.getByText('Replayed: 1 record. Already replayed: 1 record.').waitFor();
   const jobs = await broker.read('jobs', { committed: true });
   assert.deepEqual(
@@ -114,7 +114,7 @@ async function seeDeadLetters({ page, broker, markup, answer, picture }: Tour): 
   const ordinary = await page.request.post('/console/api/dead-letters/jobs/purges', { data: { onlyReplayed: false } });
   assert.match(await ordinary.text(), /jobs is no topic for dead letters/);
   await page.getByRole('button', { name: 'Delete replayed' }).click();
-  await answer(page, 'Delete them');
+  await respond(page, 'Delete them');
   await page.getByText('Deleted: 2 dead letters.').waitFor();
   await page.getByText('No dead letters here.').waitFor();
 }

@@ -106,8 +106,8 @@ test('records in tiered storage are shown, and the topics of the tier and the re
   const topics: { name: string; isInternal: boolean }[] = await ask('/console/api/topics');
   for (const name of ['__remote_log_metadata', '_schemas']) {
     assert.equal(topics.find((each) => each.name === name)?.isInternal, true);
-    const refusal = await ask(`/console/api/topics/${name}/deletion`, { offsets: [{ partition: 0, offset: 1 }] });
-    assert.match(refusal.message, /is an internal topic/);
+    const error = await ask(`/console/api/topics/${name}/deletion`, { offsets: [{ partition: 0, offset: 1 }] });
+    assert.match(error.message, /is an internal topic/);
   }
 });
 

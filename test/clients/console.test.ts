@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
-import { eventually, untilAnswers } from '../support/nodes/until.ts';
+import { eventually, untilResponds } from '../support/nodes/until.ts';
 import { startBrowser } from './browser.ts';
 import { workWithQueues } from './console-queues.ts';
 
@@ -45,7 +45,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
     page.on('dialog', (dialog) => problems.push(`a dialog of the browser: ${dialog.message()}`));
     // The console starts a moment after the broker. Each failed navigation of a browser disturbs the next one.
-    await untilAnswers(root);
+    await untilResponds(root);
     await page.goto('/');
     await page.getByText('all healthy').waitFor();
     await picture(page, 'overview');
@@ -67,7 +67,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await changeUsers(page);
     await changePermissions(page);
     await changeQuotas(page);
-    await workWithQueues({ page, broker, answer, picture, markup });
+    await workWithQueues({ page, broker, respond, picture, markup });
     // The refusals that the steps above have caused.
     assert.deepEqual(
       problems.filter((each) => !each.includes('status of 4')),
@@ -85,11 +85,11 @@ function open(page: Page, name: string): Promise<void> {
 }
 
 /** Answers the console's question, and returns its text. */
-async function answer(page: Page, button: string): Promise<string> {
-  const question = page.getByRole('dialog');
-  const text = await question.innerText();
-  await question.getByRole('button', { name: button }).click();
-  await question.waitFor({ state: 'detached' });
+async function respond(page: Page, button: string): Promise<string> {
+  const request = page.getByRole('dialog');
+  const text = await request.innerText();
+  await request.getByRole('button', { name: button }).click();
+  await request.waitFor({ state: 'detached' });
   return text;
 }
 
@@ -218,8 +218,8 @@ function commit(page: Page, group: string, topic: string, offset: number): Promi
     async ([name, of, at]) => {
       const send = async (path: string, body?: object): Promise<void> => {
         const headers = { 'Content-Type': 'application/vnd.kafka.v2+json' };
-        const answered = await fetch(path, { method: body ? 'POST' : 'DELETE', headers, body: JSON.stringify(body) });
-        if (!answered.ok) throw new Error(await answered.text());
+        const responded = await fetch(path, { method: body ? 'POST' : 'DELETE', headers, body: JSON.stringify(body) });
+        if (!responded.ok) throw new Error(await responded.text());
       };
       const consumer = `/consumers/${name}/instances/one`;
       await send(`/consumers/${name}`, { name: 'one' });
@@ -260,7 +260,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await form.getByRole('button', { name: 'Set' }).click();
   assert.match(
-    await answer(page, 'Reset them'),
+    await respond(page, 'Reset them'),
     /Reset offsets of billing in payments\?.*0\s+1\s+0\s+read 1 record again/s,
   );
   await page.getByText('The offsets of 1 partition were reset.').waitFor();
@@ -275,7 +275,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await open(page, 'Groups');
   await page.getByRole('link', { name: '..', exact: true }).click();
   await page.getByRole('button', { name: 'Delete this group' }).click();
-  assert.match(await answer(page, 'Delete the group'), /Delete the group \.\.\?/);
+  assert.match(await respond(page, 'Delete the group'), /Delete the group \.\.\?/);
   await page.getByRole('link', { name: 'billing' }).waitFor();
   assert.equal(await page.getByRole('link', { name: '..', exact: true }).count(), 0);
 }
@@ -335,11 +335,11 @@ async function deleteRecords(page: Page, broker: Broker): Promise<void> {
   await page.getByRole('button', { name: 'Reset retention.ms' }).waitFor({ state: 'detached' });
   await picture(page, 'settings');
   await page.getByRole('button', { name: 'Delete records' }).click();
-  assert.match(await answer(page, 'Delete them'), /Delete 2 records of payments\?/);
+  assert.match(await respond(page, 'Delete them'), /Delete 2 records of payments\?/);
   await page.getByText('2 records deleted.').waitFor();
   assert.deepEqual(await broker.read('payments'), []);
   await page.getByRole('button', { name: 'Delete this topic' }).click();
-  assert.match(await answer(page, 'Delete the topic'), /0 records in 2 partitions.*billing/s);
+  assert.match(await respond(page, 'Delete the topic'), /0 records in 2 partitions.*billing/s);
   await page.getByRole('link', { name: 'orders' }).waitFor();
 }
 
@@ -358,7 +358,7 @@ async function registerSchemas(page: Page): Promise<void> {
   await page.getByText('int64 id = 1;').first().waitFor();
   await picture(page, 'schema');
   await page.getByRole('button', { name: 'Delete this version' }).click();
-  await answer(page, 'Delete');
+  await respond(page, 'Delete');
   await page.getByText('No schemas yet.').waitFor();
 }
 async function changeUsers(page: Page): Promise<void> {
@@ -383,7 +383,7 @@ async function changeUsers(page: Page): Promise<void> {
   assert.doesNotMatch(kept, /secret/, 'no password is left in the page');
   await picture(page, 'users');
   await page.getByRole('button', { name: 'Delete alice' }).click();
-  await answer(page, 'Delete the user');
+  await respond(page, 'Delete the user');
   await page.getByText('No users yet.').waitFor();
 }
 
@@ -395,7 +395,7 @@ async function changePermissions(page: Page): Promise<void> {
     await form.getByLabel('Operation').selectOption('read');
     await form.getByLabel('Name, or').fill('orders');
     await form.getByRole('button', { name: 'Add' }).click();
-    return answer(page, button);
+    return respond(page, button);
   };
   assert.match(await add('User:alice', 'Cancel'), /Everybody can use topic orders now/);
   assert.equal(await page.locator('tbody tr').count(), 0);
@@ -403,7 +403,7 @@ async function changePermissions(page: Page): Promise<void> {
   await page.getByRole('cell', { name: 'topic orders', exact: true }).waitFor();
   await picture(page, 'permissions');
   await page.getByRole('button', { name: 'Delete User:alice' }).click();
-  await answer(page, 'Delete it');
+  await respond(page, 'Delete it');
   await page.getByText('No ACLs yet').waitFor();
 }
 
@@ -427,7 +427,7 @@ async function changeQuotas(page: Page): Promise<void> {
   await row.getByText('Produce rate').waitFor();
   await picture(page, 'quotas');
   await row.getByRole('button', { name: 'Remove' }).click();
-  await answer(page, 'Remove them');
+  await respond(page, 'Remove them');
   await page.getByText('No quotas yet').waitFor();
 }
 

@@ -85,8 +85,8 @@ async function transactions(node: Listener): Promise<void> {
   const begin = async (): Promise<InitProducerIdResponse> => {
     await node.ask(apiKey.FindCoordinator, 4, { keyType: 1, coordinatorKeys: [transactionalId] });
     const request = { transactionalId, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
-    const answer = (await node.ask(apiKey.InitProducerId, 4, request)) as InitProducerIdResponse;
-    if (answer.errorCode === 0) return answer;
+    const response = (await node.ask(apiKey.InitProducerId, 4, request)) as InitProducerIdResponse;
+    if (response.errorCode === 0) return response;
     await delay(50);
     return begin();
   };
@@ -152,7 +152,7 @@ async function changers(node: Listener): Promise<void> {
   await again.beat('leaves', { instanceId: 'i', memberEpoch: -1 });
 }
 
-export const consumerCourseStories: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const consumerScenarioScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
   'consumers with pauses between assignments': pauses,
   'consumers with regular expressions': patterns,
   'consumers in transactions': transactions,

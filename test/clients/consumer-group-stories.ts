@@ -40,10 +40,10 @@ export class Member {
 
   async beat(label: string, more: Beat = {}): Promise<ConsumerGroupHeartbeatResponse> {
     const message = { groupId: this.groupId, memberId: this.id, memberEpoch: this.epoch, ...more };
-    const answer = (await this.node.say(label, apiKey.ConsumerGroupHeartbeat, 1, message)) as unknown;
-    const { errorCode, memberEpoch } = answer as ConsumerGroupHeartbeatResponse;
+    const response = (await this.node.say(label, apiKey.ConsumerGroupHeartbeat, 1, message)) as unknown;
+    const { errorCode, memberEpoch } = response as ConsumerGroupHeartbeatResponse;
     if (errorCode === 0) this.epoch = memberEpoch;
-    return answer as ConsumerGroupHeartbeatResponse;
+    return response as ConsumerGroupHeartbeatResponse;
   }
 
   /** Reports these partitions as its own, by topic name. */
@@ -333,18 +333,18 @@ export class ClassicMember {
 
   async join(label: string, memberId = this.memberId, groupInstanceId: string | null = null): Promise<void> {
     const request = joining(this.groupId, { memberId, groupInstanceId });
-    let answer = (await this.node.ask(apiKey.JoinGroup, 9, request)) as JoinGroupResponse;
-    if (answer.errorCode === errorCode.MEMBER_ID_REQUIRED) {
-      this.node.name(answer.memberId, `<classic ${label}>`);
-      this.node.keep(`${label}: gets an id`, answer);
-      const again = joining(this.groupId, { memberId: answer.memberId });
-      answer = (await this.node.ask(apiKey.JoinGroup, 9, again)) as JoinGroupResponse;
+    let response = (await this.node.ask(apiKey.JoinGroup, 9, request)) as JoinGroupResponse;
+    if (response.errorCode === errorCode.MEMBER_ID_REQUIRED) {
+      this.node.name(response.memberId, `<classic ${label}>`);
+      this.node.keep(`${label}: gets an id`, response);
+      const again = joining(this.groupId, { memberId: response.memberId });
+      response = (await this.node.ask(apiKey.JoinGroup, 9, again)) as JoinGroupResponse;
     }
-    if (memberId === '') this.node.name(answer.memberId, `<classic ${label}>`);
-    this.node.keep(label, answer);
-    if (answer.errorCode !== 0) return;
-    this.memberId = answer.memberId;
-    this.generationId = answer.generationId;
+    if (memberId === '') this.node.name(response.memberId, `<classic ${label}>`);
+    this.node.keep(label, response);
+    if (response.errorCode !== 0) return;
+    this.memberId = response.memberId;
+    this.generationId = response.generationId;
   }
 
   async sync(label: string, assignments: object[] = []): Promise<void> {
@@ -372,7 +372,7 @@ export function assignment(topic: string, partitions: readonly number[]): Uint8A
   return writer.toBytes().slice();
 }
 
-export const consumerGroupStories: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const consumerGroupScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
   'a consumer alone': alone,
   'consumers together': together,
   'consumers with instance ids': instances,

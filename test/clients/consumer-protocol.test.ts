@@ -96,11 +96,8 @@ test("Java's consumer: a regular expression also finds new topics, and an invali
   await client.admin.createTopic({ name: 'java-two', partitions: 4 });
   await produce('java-two', 'b');
   await until(() => lines.length === 81, 'it has read the new topic, too');
-  const [refusal, ...records] = lines;
-  assert.match(
-    refusal!,
-    /^InvalidRegularExpression: .*`java-\(` is not a valid regular expression: missing closing \)/,
-  );
+  const [error, ...records] = lines;
+  assert.match(error!, /^InvalidRegularExpression: .*`java-\(` is not a valid regular expression: missing closing \)/);
   assert.ok(records.every((line) => line.startsWith('java-')));
 });
 

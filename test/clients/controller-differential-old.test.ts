@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { type ControllerStory, tellStory } from '../support/apache/controller-story.ts';
+import { type ControllerScenario, runScenario } from '../support/apache/controller-story.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
-import { controllerStories } from './controller-stories.ts';
+import { controllerScenarios } from './controller-stories.ts';
 
 /** No session is over before its story is. */
 const properties = { 'broker.session.timeout.ms': '600000' };
@@ -33,37 +33,37 @@ after(async () => {
 });
 
 /** Last, for there is no way back. */
-const upgrade = async (story: ControllerStory): Promise<void> => {
+const upgrade = async (scenario: ControllerScenario): Promise<void> => {
   const update = async (feature: string, maxVersionLevel: number, upgradeType: number) => {
     const featureUpdates = [{ feature, maxVersionLevel, upgradeType }];
     const request = { timeoutMs: 10_000, featureUpdates, validateOnly: false };
-    await story.ask(`update ${feature} to ${maxVersionLevel}`, 57, 2, request);
+    await scenario.ask(`update ${feature} to ${maxVersionLevel}`, 57, 2, request);
   };
-  await story.start(11, 12);
-  await story.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
+  await scenario.start(11, 12);
+  await scenario.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
   await update('eligible.leader.replicas.version', 1, 1);
   await update('metadata.version', 26, 1);
   await update('metadata.version', 21, 2);
-  await story.heartbeat(12, { wantFence: true });
+  await scenario.heartbeat(12, { wantFence: true });
   await update('eligible.leader.replicas.version', 1, 1);
-  await story.heartbeat(12);
-  await story.alterPartition(11, [{ topic: 't', leaderEpoch: 0, partitionEpoch: 1, isr: [11, 12] }]);
-  await story.heartbeat(12, { wantFence: true });
-  await story.heartbeat(11, { wantFence: true });
+  await scenario.heartbeat(12);
+  await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 0, partitionEpoch: 1, isr: [11, 12] }]);
+  await scenario.heartbeat(12, { wantFence: true });
+  await scenario.heartbeat(11, { wantFence: true });
   await update('metadata.version', 30, 1);
-  await story.heartbeat(11);
-  await story.alterPartition(11, [{ topic: 't', leaderEpoch: 2, partitionEpoch: 5, isr: [11] }]);
+  await scenario.heartbeat(11);
+  await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 2, partitionEpoch: 5, isr: [11] }]);
   await update('eligible.leader.replicas.version', 0, 2);
-  await story.heartbeat(12);
-  await story.heartbeat(11, { wantFence: true });
+  await scenario.heartbeat(12);
+  await scenario.heartbeat(11, { wantFence: true });
 };
 
-for (const [title, story] of Object.entries({ ...controllerStories, 'a cluster is upgraded': upgrade })) {
+for (const [title, scenario] of Object.entries({ ...controllerScenarios, 'a cluster is upgraded': upgrade })) {
   if (leftOut.includes(title)) continue;
   test(`at metadata.version 3.9 a controller does what Apache Kafka's does: ${title}`, async (t) => {
     if (!requireApacheKafka(t) || node === undefined) return;
-    const theirs = await tellStory(story, apache);
-    const ours = await tellStory(story, { ...node.place, logDirectory: node.running.directory });
+    const theirs = await runScenario(scenario, apache);
+    const ours = await runScenario(scenario, { ...node.place, logDirectory: node.running.directory });
     assert.deepEqual(ours.told, theirs.told);
     assert.deepEqual(ours.records, theirs.records);
   });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { tellStory } from '../support/apache/controller-story.ts';
+import { runScenario } from '../support/apache/controller-story.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { controllerStories } from './controller-stories.ts';
+import { controllerScenarios } from './controller-stories.ts';
 
 /** No session is over before its story is. */
 const properties = { 'broker.session.timeout.ms': '600000' };
@@ -20,11 +20,11 @@ after(async () => {
   await Promise.all([apache?.stop(), millrace?.[Symbol.asyncDispose]()]);
 });
 
-for (const [title, story] of Object.entries(controllerStories)) {
+for (const [title, scenario] of Object.entries(controllerScenarios)) {
   test(`a controller answers and writes what Apache Kafka's does: ${title}`, async (t) => {
     if (!requireApacheKafka(t)) return;
-    const theirs = await tellStory(story, apache);
-    const ours = await tellStory(story, { ...millrace, logDirectory: millrace.directory });
+    const theirs = await runScenario(scenario, apache);
+    const ours = await runScenario(scenario, { ...millrace, logDirectory: millrace.directory });
     assert.deepEqual(ours.told, theirs.told);
     assert.deepEqual(ours.records, theirs.records);
     assert.ok(theirs.told.length > 0);

@@ -59,11 +59,11 @@ test("the controller's listener names every API that Kafka's names, at its versi
 
 test('a version of ApiVersions that is too new is answered in version 0', async () => {
   const client = await TestConnection.connect(node.controllerPort);
-  const answer = await client.exchange(apiKey.ApiVersions, 77, Buffer.alloc(0));
+  const response = await client.exchange(apiKey.ApiVersions, 77, Buffer.alloc(0));
   client.close();
-  assert.equal(answer.readInt16BE(0), errorCode.UNSUPPORTED_VERSION);
-  assert.equal(answer.readInt32BE(2), 1);
-  assert.deepEqual([answer.readInt16BE(6), answer.readInt16BE(8), answer.readInt16BE(10)], [18, 0, 5]);
+  assert.equal(response.readInt16BE(0), errorCode.UNSUPPORTED_VERSION);
+  assert.equal(response.readInt32BE(2), 1);
+  assert.deepEqual([response.readInt16BE(6), response.readInt16BE(8), response.readInt16BE(10)], [18, 0, 5]);
 });
 
 test('controllers are told to who asks for controllers, and no one else', async () => {
@@ -119,7 +119,7 @@ test("the controller's listener closes what sends an API, a version or bytes tha
 /** Registers another broker, for which the test then speaks, and answers its epoch. */
 async function registerBroker(brokerId: number, clusterId: string): Promise<bigint> {
   const directoryId = 'c3RyYW5nZXItZGlyLTAwMQ';
-  const answer = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
+  const response = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
     brokerId,
     clusterId,
     incarnationId: directoryId,
@@ -127,8 +127,8 @@ async function registerBroker(brokerId: number, clusterId: string): Promise<bigi
     features: supportedFeatures,
     listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 1 }],
   });
-  assert.equal(answer.errorCode, errorCode.NONE);
-  return answer.brokerEpoch;
+  assert.equal(response.errorCode, errorCode.NONE);
+  return response.brokerEpoch;
 }
 
 test("every API of the controller's listener answers requests with empty arrays at each level", async () => {

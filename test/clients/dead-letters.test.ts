@@ -17,9 +17,9 @@ import { smallGroups } from '../support/apache/plain-node.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
-import { admin, ownLogIn, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
+import { admin, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { patienceMs, until, untilAnswers } from '../support/nodes/until.ts';
+import { patienceMs, until, untilResponds } from '../support/nodes/until.ts';
 
 const root = `http://127.0.0.1:${await freePort()}`;
 const properties = {
@@ -35,7 +35,7 @@ const properties = {
 };
 const node = await startMillrace({ properties }, { after });
 const users = { admin, alice: { username: 'alice', password: 'alice-secret' } };
-const client = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN') });
+const client = await connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN') });
 const producer = client.producer({ compression: 'gzip' });
 after(async () => {
   await producer.close();
@@ -111,7 +111,7 @@ function rule(operation: keyof typeof aclOperation, resourceName: string, more =
 }
 
 async function route(user: keyof typeof users, path: string, body?: object) {
-  await untilAnswers(root);
+  await untilResponds(root);
   const headers = { authorization: `Basic ${btoa(`${user}:${users[user].password}`)}` };
   const sent = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
   const response = await fetch(`${root}/console/api/dead-letters${path}`, { headers, ...sent });
@@ -224,7 +224,10 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
   await startGroup('payments');
   const ofGroup = { resourceType: aclResource.Group };
   await createRules(client, [rule('All', 'team', ofGroup), rule('All', 'dlq.team'), rule('Describe', 'payments')]);
-  await using alice = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN', users.alice) });
+  await using alice = await connect({
+    bootstrap: node.bootstrap,
+    authenticate: ownAuthentication('PLAIN', users.alice),
+  });
   await until(async () => (await alice.admin.topics()).includes('payments'));
   {
     await using consumer = alice.shareConsumer({ group: 'team', topics: ['payments'] });

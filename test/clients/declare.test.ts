@@ -12,7 +12,7 @@ import { runOurs } from '../support/apache/same-command.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText } from '../support/nodes/millrace.ts';
-import { admin, ownLogIn, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
+import { admin, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -67,10 +67,10 @@ async function exported(...flags: string[]): Promise<string> {
   return stdout;
 }
 
-async function logsIn(password: string): Promise<boolean> {
-  const logIn = ownLogIn('SCRAM-SHA-512', { username: 'shop', password });
+async function authenticates(password: string): Promise<boolean> {
+  const login = ownAuthentication('SCRAM-SHA-512', { username: 'shop', password });
   try {
-    await (await connect({ bootstrap: cluster.bootstrap(1), logIn })).close();
+    await (await connect({ bootstrap: cluster.bootstrap(1), authenticate: login })).close();
     return true;
   } catch (error) {
     assert.match(String(error), /SASL_AUTHENTICATION_FAILED/);
@@ -102,8 +102,8 @@ test('the file of the manual is shown, made, and then changes nothing', async ()
 test('only a password that differs is written', async () => {
   process.env.SHOP_PASSWORD = 'second';
   assert.deepEqual(await applied(manual), ['~ user shop']);
-  assert.ok(await logsIn('second'));
-  assert.ok(!(await logsIn('first')));
+  assert.ok(await authenticates('second'));
+  assert.ok(!(await authenticates('first')));
   assert.deepEqual(await applied(manual), []);
 });
 
@@ -120,7 +120,7 @@ test('a topic gets partitions, replicas and settings in any spelling', async () 
 
 test('nothing is changed if the cluster refuses a part', async () => {
   const before = await exported();
-  const refusals: [string, RegExp][] = [
+  const errors: [string, RegExp][] = [
     ['topics: {new: , orders: {partitions: 2}}', /has 8 partitions and cannot shrink to 2/],
     ['topics: {new: , orders: {configs: {retention.ms: soon}}}', /topic orders: INVALID_CONFIG.*soon/],
     ['topics: {new: , orders: {replication: 4}}', /cannot get 4 replicas, because 3 brokers run/],
@@ -130,7 +130,7 @@ test('nothing is changed if the cluster refuses a part', async () => {
     ['topics: {new: }\nusers: {ann: {password: {env: NOT_SET}}}', /needs the variable NOT_SET/],
     ['topics: {new: }\nbrokers: {7: {configs: {}}}', /broker 7 is declared, and does not run/],
   ];
-  for (const [text, reason] of refusals) {
+  for (const [text, reason] of errors) {
     const { code, stderr } = await apply(text);
     assert.match(`${code} ${stderr}`, new RegExp(`^1 .*${reason.source}`, 's'));
   }
@@ -156,7 +156,7 @@ topics: {"123": , "null": }`;
 
   const fewer = 'settings: {topics: {blacklist: {prefixed: [or, nu]}}}\ntopics:';
   assert.match((await apply(fewer)).stderr, /has 1 thing that the files lack/);
-  for (const answer of ['', 'n\n']) assert.equal((await apply(fewer, ['--prune'], answer)).code, 1);
+  for (const response of ['', 'n\n']) assert.equal((await apply(fewer, ['--prune'], response)).code, 1);
   assert.equal(await exported(), whole);
   assert.equal((await apply(fewer, ['--prune'], 'y\r\n')).stdout, '- topic 123\n    with all its records\n');
 
@@ -196,7 +196,7 @@ test('what cannot be undone is listed first, and a single copy needs a confirmat
 });
 
 test('a change of replication needs the lease, and leaves a cordoned broker out', async () => {
-  await using client = await connect({ bootstrap: cluster.bootstrap(1), logIn: ownLogIn('PLAIN') });
+  await using client = await connect({ bootstrap: cluster.bootstrap(1), authenticate: ownAuthentication('PLAIN') });
   const cordon = (value: string) => applied(`brokers: {3: {configs: {cordoned.log.dirs: "${value}"}}}`);
   await client.admin.createTopic({ name: 'narrow', partitions: 1, replicationFactor: 1 });
   await alterReassignments(client, [{ topic: 'narrow', partition: 0, replicas: [1] }], true);

@@ -17,7 +17,7 @@ import type { ProduceResponse } from '#engine/protocol/generated/produce-respons
 import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { comparable } from '../support/apache/answer-differences.ts';
 import { useBothBrokers } from '../support/apache/both-brokers.ts';
-import { answerOf, type ComparedNode, comparedNode } from '../support/apache/compared-node.ts';
+import { type ComparedNode, comparedNode, responseOf } from '../support/apache/compared-node.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
@@ -56,8 +56,8 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
     const records = testBatch({ count, timestampMs: index === 0 && count === 6 ? 1_004 : 1_000, timestampStepMs: 1 });
     const partitionData = [{ index, records }];
     const request = { acks: -1, timeoutMs: 10_000, topicData: [{ name: 'a', partitionData }] };
-    const answer = (await client.call(apiKey.Produce, 9, request)) as ProduceResponse;
-    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+    const response = (await client.call(apiKey.Produce, 9, request)) as ProduceResponse;
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   }
   client.close();
   return comparedNode(port, logDirectory, topicIds, true);
@@ -70,8 +70,8 @@ async function untilServed(client: TestConnection, partitions: ReadonlyMap<strin
     partitions: Array.from({ length: count }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1n })),
   }));
   for (;;) {
-    const answer = (await client.call(apiKey.ListOffsets, 7, { replicaId: -1, topics })) as ListOffsetsResponse;
-    if (answer.topics.every((topic) => topic.partitions.every((one) => one.errorCode === 0))) return;
+    const response = (await client.call(apiKey.ListOffsets, 7, { replicaId: -1, topics })) as ListOffsetsResponse;
+    if (response.topics.every((topic) => topic.partitions.every((one) => one.errorCode === 0))) return;
     await delay(50);
   }
 }
@@ -100,8 +100,8 @@ for (const [name, cases] of byApi) {
     const { theirs, ours } = both;
     for (const one of cases) {
       await t.test(one.label, async () => {
-        const expected = await answerOf(theirs, one);
-        assert.deepEqual(await answerOf(ours, one), expected);
+        const expected = await responseOf(theirs, one);
+        assert.deepEqual(await responseOf(ours, one), expected);
       });
     }
   });
@@ -127,16 +127,16 @@ function fetched(partition: number) {
 
 async function sessionOf(node: ComparedNode): Promise<unknown[]> {
   const client = await TestConnection.connect(node.port);
-  const answers: unknown[] = [];
+  const responses: unknown[] = [];
   let sessionId = 0;
   for (const { version = 12, sessionEpoch, more } of sessionSteps) {
     const request = { maxWaitMs: 0, minBytes: 0, topics: [], sessionId, sessionEpoch, ...more };
-    const answer = (await client.call(apiKey.Fetch, version, request)) as FetchResponse;
-    if (sessionId === 0) sessionId = answer.sessionId;
-    answers.push(comparable(answer, node.facts));
+    const response = (await client.call(apiKey.Fetch, version, request)) as FetchResponse;
+    if (sessionId === 0) sessionId = response.sessionId;
+    responses.push(comparable(response, node.facts));
   }
   client.close();
-  return answers;
+  return responses;
 }
 
 test('a fetch session goes the same way, step by step', async (t) => {
@@ -152,12 +152,12 @@ async function producersOf(node: ComparedNode): Promise<unknown> {
   const ids: bigint[] = [];
   while (ids.length < 3) {
     const request = { transactionalId: null, transactionTimeoutMs: 0 };
-    const answer = (await client.call(apiKey.InitProducerId, 5, request)) as InitProducerIdResponse;
+    const response = (await client.call(apiKey.InitProducerId, 5, request)) as InitProducerIdResponse;
     // Until it has its first block a broker may ask to come again.
-    if (answer.errorCode === errorCode.COORDINATOR_LOAD_IN_PROGRESS) await delay(50);
+    if (response.errorCode === errorCode.COORDINATOR_LOAD_IN_PROGRESS) await delay(50);
     else {
-      assert.deepEqual([answer.errorCode, answer.producerEpoch], [0, 0]);
-      ids.push(answer.producerId);
+      assert.deepEqual([response.errorCode, response.producerEpoch], [0, 0]);
+      ids.push(response.producerId);
     }
   }
   assert.equal(new Set(ids).size, ids.length);
@@ -165,8 +165,8 @@ async function producersOf(node: ComparedNode): Promise<unknown> {
   for (const baseSequence of [0, 0, 1, 5]) {
     const records = testBatch({ producerId: ids[0]!, producerEpoch: 0, baseSequence, timestampMs: 3_000 });
     const topicData = [{ name: 'a', partitionData: [{ index: 2, records }] }];
-    const answer = await client.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData });
-    results.push(comparable(answer, node.facts));
+    const response = await client.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData });
+    results.push(comparable(response, node.facts));
   }
   const asked = { topics: [{ name: 'a', partitionIndexes: [2] }] };
   const described = (await client.call(apiKey.DescribeProducers, 0, asked)) as DescribeProducersResponse;
@@ -219,7 +219,7 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
     const partitionData = [{ index: index >> 1, records: testBatch({ valueBytes }) }];
     await client.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 10_000, topicData: [{ name: topic, partitionData }] });
   }
-  const answers: unknown[] = [];
+  const results: unknown[] = [];
   for (const { order, ofEach, maxBytes, minBytes = 1 } of fetchLimits) {
     const partitions = order.map((partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: ofEach }));
     // Who waits for the end of that gives the test up.
@@ -227,10 +227,10 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
     const { responses } = (await client.call(apiKey.Fetch, 12, request)) as FetchResponse;
     const found = responses.flatMap((one) => one.partitions).sort((a, b) => a.partitionIndex - b.partitionIndex);
     const told = found.map(({ errorCode: code, records }) => [code, countBatches(records)]);
-    answers.push({ order, ofEach, maxBytes, minBytes, told });
+    results.push({ order, ofEach, maxBytes, minBytes, told });
   }
   client.close();
-  return answers;
+  return results;
 }
 
 test('of several partitions the same ones get batches within small limits, and nobody waits longer', async (t) => {

@@ -18,16 +18,16 @@ import { awaitCoordinator, Listener, type Told } from '../support/apache/group-l
 import { comesBefore } from '../support/apache/java-order.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { byLength } from '../support/nodes/run-length.ts';
-import { consumerCourseStories } from './consumer-course-stories.ts';
-import { consumerGroupStories } from './consumer-group-stories.ts';
-import { groupStories } from './group-stories.ts';
-import { handOverStories } from './hand-over-stories.ts';
-import { RandomCourse } from './random-consumers.ts';
+import { consumerScenarioScenarios } from './consumer-course-stories.ts';
+import { consumerGroupScenarios } from './consumer-group-stories.ts';
+import { groupScenarios } from './group-stories.ts';
+import { handOverScenarios } from './hand-over-stories.ts';
+import { RandomScenario } from './random-consumers.ts';
 import {
+  errors,
   randomTopology,
-  recordsOfCourses,
-  refusals,
-  StreamsCourse,
+  recordsOfScenarios,
+  StreamsScenario,
   streamsProperties,
   Twins,
 } from './streams-courses.ts';
@@ -91,27 +91,27 @@ async function haveLeaders(client: TestConnection, ids: ReadonlyMap<string, stri
 }
 
 async function tell(
-  story: (node: Listener) => Promise<void>,
+  scenario: (node: Listener) => Promise<void>,
   port: number,
   ids: ReadonlyMap<string, string>,
 ): Promise<readonly Told[]> {
   const listener = new Listener(port, ids);
   try {
-    await story(listener);
+    await scenario(listener);
   } finally {
     listener.close();
   }
   return listener.told;
 }
 
-const stories = { ...groupStories, ...consumerGroupStories, ...consumerCourseStories, ...handOverStories };
-for (const [name, story] of Object.entries(stories)) {
+const scenarios = { ...groupScenarios, ...consumerGroupScenarios, ...consumerScenarioScenarios, ...handOverScenarios };
+for (const [name, scenario] of Object.entries(scenarios)) {
   test(`${name}: every answer is Apache Kafka's`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
-    const theirs = await tell(story, both.theirs.port, both.theirs.topicIds);
-    const told = await tell(story, both.ours.port, both.ours.topicIds);
-    for (const [index, [label, answer]] of theirs.entries()) assert.deepEqual(told[index], [label, answer]);
+    const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
+    const told = await tell(scenario, both.ours.port, both.ours.topicIds);
+    for (const [index, [label, response]] of theirs.entries()) assert.deepEqual(told[index], [label, response]);
     assert.equal(told.length, theirs.length);
   });
 }
@@ -121,11 +121,11 @@ test(`random courses of consumers, MILLRACE_SEED=${randomSeed}: every answer is 
   const both = brokersFor(t);
   if (both === null) return;
   for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
-    const course = (node: Listener): Promise<void> => new RandomCourse(node, seed).run(60);
-    const theirs = await tell(course, both.theirs.port, both.theirs.topicIds);
-    const told = await tell(course, both.ours.port, both.ours.topicIds);
-    for (const [index, [label, answer]] of theirs.entries()) {
-      assert.deepEqual(told[index], [label, answer], `seed ${seed}`);
+    const scenario = (node: Listener): Promise<void> => new RandomScenario(node, seed).run(60);
+    const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
+    const told = await tell(scenario, both.ours.port, both.ours.topicIds);
+    for (const [index, [label, response]] of theirs.entries()) {
+      assert.deepEqual(told[index], [label, response], `seed ${seed}`);
     }
     assert.equal(told.length, theirs.length);
   }
@@ -199,9 +199,9 @@ test(`streams groups, MILLRACE_SEED=${randomSeed}: answers and records are Apach
   t.after(() => twins.connections.map((connection) => connection.close()));
   const seeds = Array.from({ length: byLength(4, 150) }, (_, index) => randomSeed + index);
   await twins.prepare(seeds);
-  await refusals(twins);
-  for (const seed of seeds) await new StreamsCourse(twins, seed).run(120);
-  const [theirs, written] = await Promise.all(twins.connections.map(recordsOfCourses));
+  await errors(twins);
+  for (const seed of seeds) await new StreamsScenario(twins, seed).run(120);
+  const [theirs, written] = await Promise.all(twins.connections.map(recordsOfScenarios));
   assert.ok(theirs!.length > 200);
   for (const [index, record] of theirs!.entries()) assert.equal(written![index], record, `after ${theirs![index - 1]}`);
   assert.equal(written!.length, theirs!.length);

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { features, latestMetadataVersion, metadataVersions } from '#engine/protocol/features.ts';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { type ControllerStory, tellStory } from '../support/apache/controller-story.ts';
+import { type ControllerScenario, runScenario } from '../support/apache/controller-story.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 
 /** No session is over before its story is. */
@@ -41,16 +41,16 @@ after(async () => {
 type Level = readonly [feature: string, level: number];
 
 class Levels {
-  readonly #story: ControllerStory;
+  readonly #scenario: ControllerScenario;
 
-  constructor(story: ControllerStory) {
-    this.#story = story;
+  constructor(scenario: ControllerScenario) {
+    this.#scenario = scenario;
   }
 
   async update(upgradeType: number, validateOnly: boolean, ...levels: readonly Level[]): Promise<void> {
     const featureUpdates = levels.map(([feature, maxVersionLevel]) => ({ feature, maxVersionLevel, upgradeType }));
     const title = `${validateOnly ? 'try' : 'set'} ${levels.join()} by ${upgradeType}`;
-    await this.#story.ask(title, 57, 2, { timeoutMs: 60_000, featureUpdates, validateOnly });
+    await this.#scenario.ask(title, 57, 2, { timeoutMs: 60_000, featureUpdates, validateOnly });
   }
 
   /** One by one: Apache Kafka takes those of one request in an order of its own. */
@@ -75,44 +75,44 @@ const others = features.map(({ name, maxLevel }) => ({
 const t = { topic: 't', leaderEpoch: 0 };
 
 /** In this order: each begins at the levels where the one before it ended. */
-const stories: Readonly<Record<string, (levels: Levels, story: ControllerStory) => Promise<void>>> = {
+const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerScenario) => Promise<void>>> = {
   'from every metadata.version to those before it': async (levels) => {
     for (const level of metadataLevels.filter((each) => each < latestMetadataVersion)) {
       await levels.update(upgrade, false, ['metadata.version', level]);
       await levels.tryAll({ name: 'metadata.version', levels: metadataLevels.filter((each) => each <= level + 1) });
     }
   },
-  'with brokers, topics and eligible leaders': async (levels, story) => {
+  'with brokers, topics and eligible leaders': async (levels, scenario) => {
     await levels.tryAll(...others);
     const on = (name: string, level: number): Level => [name, level];
     const newest = others.slice(1).map(({ name, levels: all }) => on(name, all.length - 2));
     await levels.setEach(upgrade, ...newest);
     await levels.tryAll(...others);
-    await story.start(11, 12);
-    await story.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
-    await story.heartbeat(12, { wantFence: true });
-    await story.describe('t');
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.describe('t');
     // All or nothing: the last of them cannot be.
     await levels.update(safeDowngrade, false, on('group.version', 0), on('metadata.version', 22));
     await levels.setEach(safeDowngrade, on('metadata.version', 24), on('share.version', 0));
-    await story.register(13);
-    await story.heartbeat(12);
-    await story.alterPartition(11, [{ ...t, partitionEpoch: 1, isr: [11, 12] }]);
-    await story.heartbeat(12, { wantFence: true });
+    await scenario.register(13);
+    await scenario.heartbeat(12);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 1, isr: [11, 12] }]);
+    await scenario.heartbeat(12, { wantFence: true });
     await levels.update(safeDowngrade, true, on('eligible.leader.replicas.version', 0));
-    await story.describe('t');
+    await scenario.describe('t');
     await levels.setEach(safeDowngrade, on('eligible.leader.replicas.version', 0));
-    await story.describe('t');
-    await story.heartbeat(12);
-    await story.describe('t');
+    await scenario.describe('t');
+    await scenario.heartbeat(12);
+    await scenario.describe('t');
     await levels.setEach(unsafeDowngrade, on('metadata.version', 23), on('transaction.version', 1));
     await levels.setEach(safeDowngrade, ...newest.map(([name]) => on(name, 0)));
     await levels.tryAll(...others);
-    await story.createTopic('u', [[12, 11]]);
-    await story.heartbeat(12, { wantFence: true });
+    await scenario.createTopic('u', [[12, 11]]);
+    await scenario.heartbeat(12, { wantFence: true });
     await levels.setEach(upgrade, on('metadata.version', 29), ...newest);
-    await story.heartbeat(12);
-    await story.describe('t');
+    await scenario.heartbeat(12);
+    await scenario.describe('t');
   },
   'from the newest': async (levels) => {
     await levels.update(upgrade, false, ['metadata.version', latestMetadataVersion]);
@@ -123,12 +123,12 @@ const stories: Readonly<Record<string, (levels: Levels, story: ControllerStory) 
   },
 };
 
-for (const [title, story] of Object.entries(stories)) {
+for (const [title, scenario] of Object.entries(scenarios)) {
   test(`features are taken back where Apache Kafka takes them back: ${title}`, async (t) => {
     if (!requireApacheKafka(t) || node === undefined) return;
-    const tell = (teller: ControllerStory) => story(new Levels(teller), teller);
-    const theirs = await tellStory(tell, apache);
-    const ours = await tellStory(tell, { ...node.place, logDirectory: node.running.directory });
+    const tell = (teller: ControllerScenario) => scenario(new Levels(teller), teller);
+    const theirs = await runScenario(tell, apache);
+    const ours = await runScenario(tell, { ...node.place, logDirectory: node.running.directory });
     assert.deepEqual(ours.told, theirs.told);
     assert.deepEqual(ours.records, theirs.records);
   });

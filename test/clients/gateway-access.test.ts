@@ -11,7 +11,7 @@ import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { type OauthProvider, startOauthProvider } from '../support/nodes/oauth-provider.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { eventually, untilAnswers } from '../support/nodes/until.ts';
+import { eventually, untilResponds } from '../support/nodes/until.ts';
 
 let node: Millrace;
 let root: string;
@@ -47,7 +47,7 @@ before(async () => {
       'millrace.audit.log': audit,
     },
   });
-  await untilAnswers(root);
+  await untilResponds(root);
 });
 
 after(async () => {
@@ -57,13 +57,13 @@ after(async () => {
 
 async function ask(who: string | null, path: string, method = 'GET', body?: unknown): Promise<[number, unknown]> {
   const headers: Record<string, string> = who === null ? {} : { Authorization: `Basic ${btoa(who)}` };
-  const answer = await fetch(`${root}${path}`, {
+  const response = await fetch(`${root}${path}`, {
     method,
     headers,
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });
-  const text = await answer.text();
-  return [answer.status, text === '' ? null : JSON.parse(text)];
+  const text = await response.text();
+  return [response.status, text === '' ? null : JSON.parse(text)];
 }
 
 /** The page itself, its description, and what clients ask before they log in. */
@@ -94,8 +94,8 @@ test('every route that shows or changes something refuses callers without a name
     for (const who of [':', 'ada:', 'ada:wrong', 'nobody:a:b'])
       assert.equal((await ask(who, route))[0], 401, `${route} ${who}`);
   }
-  const answer = await fetch(`${root}/subjects`);
-  assert.match(answer.headers.get('www-authenticate') ?? '', /^Basic/);
+  const response = await fetch(`${root}/subjects`);
+  assert.match(response.headers.get('www-authenticate') ?? '', /^Basic/);
 });
 
 test('a caller may do what access control lists say', async () => {
@@ -158,8 +158,8 @@ test('the console’s routes change users, permissions and quotas for callers th
 });
 
 /** What a browser does, without pages. Returns the cookie of its session. */
-async function logInByProvider(): Promise<string> {
-  const cookieOf = (answer: Response): string => answer.headers.get('set-cookie')?.split(';')[0] ?? '';
+async function loginByProvider(): Promise<string> {
+  const cookieOf = (response: Response): string => response.headers.get('set-cookie')?.split(';')[0] ?? '';
   const sent = await fetch(`${root}/log-in?next=/%23groups`, { redirect: 'manual' });
   const back = await fetch(sent.headers.get('location')!, { redirect: 'manual' });
   const address = back.headers.get('location')!;
@@ -175,7 +175,7 @@ test('a browser logs in at the OpenID provider, and only editors may change some
   const userOf = async (cookie: string) => (await fetch(`${root}/console/api/user`, { headers: { cookie } })).json();
 
   provider.person = { subject: 'vera', others: { groups: ['guests'] } };
-  const vera = await logInByProvider();
+  const vera = await loginByProvider();
   assert.deepEqual(await userOf(vera), { name: 'vera', mayChange: false, logsOut: 'open-id' });
   const change = { method: 'PUT', headers: { cookie: vera }, body: '{"compatibility": "NONE"}' };
   const refused = await fetch(`${root}/config/orders?x=1`, change);
@@ -183,13 +183,13 @@ test('a browser logs in at the OpenID provider, and only editors may change some
   assert.match(await refused.text(), /you can only read here/);
   for (const action of ['replays', 'purges']) {
     const path = `/console/api/dead-letters/dlq.orders/${action}`;
-    const answer = await fetch(`${root}${path}`, { method: 'POST', headers: { cookie: vera }, body: '{}' });
-    assert.equal(answer.status, 403);
+    const response = await fetch(`${root}${path}`, { method: 'POST', headers: { cookie: vera }, body: '{}' });
+    assert.equal(response.status, 403);
     await eventually(async () => readFileSync(audit, 'utf8').includes(path), 'the attempt is written down');
   }
 
   provider.person = { subject: 'olga', others: { groups: ['guests', 'operators'] } };
-  const olga = await logInByProvider();
+  const olga = await loginByProvider();
   assert.deepEqual(await userOf(olga), { name: 'olga', mayChange: true, logsOut: 'open-id' });
   const ended = await fetch(`${root}/log-out`, { method: 'POST', headers: { cookie: olga } });
   assert.deepEqual(await ended.json(), { url: null });
@@ -219,7 +219,7 @@ test('the gateway also serves with TLS', async () => {
     const { hostname: host, port } = encrypted;
     const headers = { authorization: `Basic ${btoa('ada:a:b')}` };
     const options = { host, port, path: '/topics', headers, ca: certificates.authority.certificate, agent: false };
-    request(options, (answer) => resolve(answer.resume().statusCode))
+    request(options, (response) => resolve(response.resume().statusCode))
       .once('error', reject)
       .end();
   });
@@ -286,20 +286,20 @@ test('only the caller that created a consumer can use it', async () => {
 
 test('failed log-ins close no session of others', async () => {
   const settings = { bootstrap: `127.0.0.1:${node.port}`, mechanisms: ['PLAIN'] };
-  await using clients = new CallerClients(settings, { mostSessions: 2 });
-  const logIn = async (who: string) => {
+  await using clients = new CallerClients(settings, { maxSessions: 2 });
+  const login = async (who: string) => {
     const caller = new Caller(`Basic ${btoa(who)}`);
     const client = await caller.run(() => clients.client());
-    caller.answered();
+    caller.onResponse();
     return client;
   };
-  const [ada, bob] = [await logIn('ada:a:b'), await logIn('bob:c')];
-  for (let index = 0; index < 4; index++) await assert.rejects(logIn(`ada:${index}`), /refuses this name and password/);
-  assert.equal(await logIn('ada:a:b'), ada);
-  assert.equal(await logIn('bob:c'), bob);
+  const [ada, bob] = [await login('ada:a:b'), await login('bob:c')];
+  for (let index = 0; index < 4; index++) await assert.rejects(login(`ada:${index}`), /refuses this name and password/);
+  assert.equal(await login('ada:a:b'), ada);
+  assert.equal(await login('bob:c'), bob);
   // One log-in more than there may be sessions closes the oldest.
-  await logIn('admin:all');
-  assert.notEqual(await logIn('ada:a:b'), ada);
+  await login('admin:all');
+  assert.notEqual(await login('ada:a:b'), ada);
 });
 
 test('an address that other machines can reach needs callers that log in', async () => {

@@ -10,7 +10,7 @@ import { digests } from '../../engine/io/digests.ts';
 import { signForwardedAddress } from '../../engine/security/forwarded-address.ts';
 import { accessSettings } from '../../gateway/access-settings.ts';
 import { CallerClients } from '../../gateway/caller-clients.ts';
-import { logInWith } from '../../gateway/caller-connections.ts';
+import { authenticateWith } from '../../gateway/caller-connections.ts';
 import { GatewayDoor } from '../../gateway/door.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { makeApplication } from '../../gateway/http/application.ts';
@@ -167,7 +167,7 @@ test('another broker also applies ACLs to the address of the caller', { skip }, 
 });
 
 test('a broker disconnects a client that names an address without a valid signature', async () => {
-  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, logIn: logInWith('SCRAM-SHA-512', basic('team')) };
+  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, login: authenticateWith('SCRAM-SHA-512', basic('team')) };
   await (await connect(settings)).close();
   const forwardedAddress = signForwardedAddress(digests, { id: 1, incarnationId: 'a'.repeat(22) }, elsewhere);
   await assert.rejects(connect({ ...settings, forwardedAddress, callTimeoutMs: 500 }), { name: 'NoAnswer' });
@@ -193,7 +193,7 @@ test('a REST consumer belongs to its user, also after its first token has expire
   const second = await bearer('team');
   const partitions = [{ topic: 'open', partition: 0 }];
   assert.equal((await ask(second, `${consumer}/assignments`, { body: { partitions } })).status, 204);
-  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, logIn: logInWith('OAUTHBEARER', first) };
+  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, login: authenticateWith('OAUTHBEARER', first) };
   const isExpired = () =>
     connect(settings).then(
       (client) => client.close().then(() => false),
@@ -223,13 +223,13 @@ test('the event stream of a deleted user ends', async () => {
   await using callers = new CallerClients(settings, { checkMs: 0 });
   const unused = () => assert.fail('an event stream only reads');
   const services = { client: () => callers.client(), producer: unused, lastingClient: unused };
-  const answer = makeApplication({
+  const respond = makeApplication({
     groups: [{ contentType: '', routes: eventRoutes({ ...services, payloads: new Payloads(unused) }) }],
     door: new GatewayDoor({ callers, access: accessSettings(() => null), logger: new MemoryLogger() }),
-    mostBodyBytes: 0,
+    maxBodyBytes: 0,
     failed: (error) => assert.fail(String(error)),
   });
-  const stream = await answer(
+  const stream = await respond(
     new Request('http://gateway/topics/news/events', { headers: { authorization: basic('leaver') } }),
   );
   assert.equal(stream.status, 200);
@@ -258,7 +258,7 @@ test('console pages leave out what is denied, and say so', async (t) => {
   for (const group of ['shown', 'hidden'])
     await asAdmin(`/console/api/groups/${group}/offsets`, { body: { topic: 'open', to: 'earliest' } });
   const gateway = await Gateway.start({
-    cluster: { bootstrap: `127.0.0.1:${brokersPort}`, logIn: logInWith('PLAIN', basic('admin')) },
+    cluster: { bootstrap: `127.0.0.1:${brokersPort}`, authenticate: authenticateWith('PLAIN', basic('admin')) },
     callers: { bootstrap: `127.0.0.1:${peoplePort}`, mechanisms: ['SCRAM-SHA-512'] },
     listeners: [{ host: '127.0.0.1', port: 0 }],
     schemas: { name: '_schemas', replicationFactor: 1 },
@@ -291,7 +291,7 @@ test('the audit log shows a denied write as denied, and shortens long paths', as
 });
 
 /** The gateway's last response in a login. No redirect is followed but those to the test's own provider. */
-async function logIn(next: string): Promise<Response> {
+async function login(next: string): Promise<Response> {
   const sent = await fetch(`${root}/log-in?${new URLSearchParams({ next })}`, { redirect: 'manual' });
   const back = await fetch(sent.headers.get('location')!, { redirect: 'manual' });
   const headers = { cookie: sent.headers.get('set-cookie')!.split(';')[0]!, accept: 'text/html' };
@@ -301,13 +301,13 @@ async function logIn(next: string): Promise<Response> {
 test('a login leads only to pages of the console', async () => {
   const paths = ['/.//other.example/x', '/a/..//other.example', '/./\\other.example', '//other.example'];
   for (const next of [...paths, `${root}//other.example`, `blob:${root}/x`, 'https://other.example'])
-    assert.equal((await logIn(next)).headers.get('location'), '/', next);
-  assert.equal((await logIn('/#/topics')).headers.get('location'), '/#/topics');
+    assert.equal((await login(next)).headers.get('location'), '/', next);
+  assert.equal((await login('/#/topics')).headers.get('location'), '/#/topics');
 });
 
 test('a token that brokers refuse ends the login on a page that says why', async () => {
   provider.person = { audience: 'another' };
-  const { status, headers, body } = await logIn('/');
+  const { status, headers, body } = await login('/');
   assert.deepEqual([status, headers.get('location'), headers.get('set-cookie')], [403, null, null]);
   assert.match(await textOf(body!), /<h1>Login failed.*brokers do not accept its token/s);
 });

@@ -8,7 +8,7 @@ import { findProgram } from '../support/nodes/find-program.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
-import { untilAnswers } from '../support/nodes/until.ts';
+import { untilResponds } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -25,7 +25,7 @@ test('the examples with curl get answers', async (t) => {
   await using broker = await startBroker({
     properties: { 'millrace.http.listeners': `http://${address}` },
   });
-  await untilAnswers(`http://${address}`);
+  await untilResponds(`http://${address}`);
   for (const command of commands) {
     // Streams end when their reader closes them.
     const run = command

@@ -38,8 +38,8 @@ interface Failing {
 }
 
 /** Of the whole, or of its first partition. */
-function codeOf(answer: object): number {
-  const { errorCode: code, topics } = answer as Partial<Failing & OffsetCommitResponse>;
+function codeOf(response: object): number {
+  const { errorCode: code, topics } = response as Partial<Failing & OffsetCommitResponse>;
   return code ?? topics?.[0]?.partitions[0]?.errorCode ?? 0;
 }
 
@@ -52,8 +52,8 @@ async function settled<T extends object>(node: Listener, key: number, version: n
     errorCode.CONCURRENT_TRANSACTIONS,
   ];
   for (;;) {
-    const answer = (await node.ask(key, version, message)) as T;
-    if (!passing.includes(codeOf(answer))) return answer;
+    const response = (await node.ask(key, version, message)) as T;
+    if (!passing.includes(codeOf(response))) return response;
     await delay(50);
   }
 }
@@ -158,10 +158,10 @@ async function share(node: Listener, members: readonly Consumer[]): Promise<Desc
       const subscription = index % 2 === 0 ? { subscribedTopicNames: ['a'] } : { subscribedTopicRegex: 'a.*' };
       const joining = member.memberEpoch === 0 ? { rebalanceTimeoutMs: 60_000, ...subscription } : {};
       const request = { groupId: consumersGroup, ...member, ...joining };
-      const answer = await settled<ConsumerGroupHeartbeatResponse>(node, apiKey.ConsumerGroupHeartbeat, 1, request);
-      assert.equal(answer.errorCode, 0, answer.errorMessage ?? '');
-      member.memberEpoch = answer.memberEpoch;
-      member.topicPartitions = answer.assignment?.topicPartitions ?? member.topicPartitions;
+      const response = await settled<ConsumerGroupHeartbeatResponse>(node, apiKey.ConsumerGroupHeartbeat, 1, request);
+      assert.equal(response.errorCode, 0, response.errorMessage ?? '');
+      member.memberEpoch = response.memberEpoch;
+      member.topicPartitions = response.assignment?.topicPartitions ?? member.topicPartitions;
     }
     const group = await describeConsumers(node);
     const counts = group.members.map(({ assignment }) => assignment.topicPartitions[0]?.partitions.length);

@@ -179,7 +179,7 @@ async function untilCode(node: Listener, beat: object, code: number): Promise<vo
   // Not so often that it would keep the session.
   for (;;) {
     await delay(silentMs);
-    const answer = (await node.ask(apiKey.Heartbeat, 4, beat)) as HeartbeatResponse;
-    if (answer.errorCode === code) return;
+    const response = (await node.ask(apiKey.Heartbeat, 4, beat)) as HeartbeatResponse;
+    if (response.errorCode === code) return;
   }
 }

@@ -367,7 +367,7 @@ async function old(node: Listener): Promise<void> {
   }
 }
 
-export const groupStories: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const groupScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
   'where coordinators are': coordinators,
   'a member by itself': alone,
   'two members': together,

@@ -59,8 +59,8 @@ async function partitionsOf(client: NodeClient): Promise<{ name: string; partiti
 
 async function producersOf(client: NodeClient, name: string, partition: number): Promise<readonly object[]> {
   const body = { topics: [{ name, partitionIndexes: [partition] }] };
-  const answer = (await client.wire.call(apiKey.DescribeProducers, 0, body)) as DescribeProducersResponse;
-  const { errorCode, activeProducers } = answer.topics[0]!.partitions[0]!;
+  const response = (await client.wire.call(apiKey.DescribeProducers, 0, body)) as DescribeProducersResponse;
+  const { errorCode, activeProducers } = response.topics[0]!.partitions[0]!;
   assert.equal(errorCode, 0, `DescribeProducers of ${name}-${partition}`);
   return [...activeProducers].sort((a, b) => Number(a.producerId - b.producerId));
 }

@@ -97,7 +97,7 @@ async function changed(node: Listener): Promise<void> {
   await one.leave();
 }
 
-export const handOverStories: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const handOverScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
   'a partition that comes back while it is given up': returned,
   'partitions that must be given up while others are': more,
   'a member that restarts while it gives partitions up': restarted,

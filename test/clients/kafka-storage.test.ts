@@ -41,13 +41,13 @@ function properties(home: string, changes: Readonly<Record<string, string | null
 const staticVoters = { 'controller.quorum.bootstrap.servers': null, 'controller.quorum.voters': '1@localhost:9093' };
 const brokerOnly = { 'process.roles': 'broker', listeners: 'PLAINTEXT://localhost:9092', 'node.id': '2' };
 
-interface Story {
+interface Scenario {
   readonly changes?: Readonly<Record<string, string | null>>;
   readonly calls: readonly string[];
 }
 
 /** Calls one after the other on the same directories; `-c FILE` is put behind those of `info` and `format`. */
-const stories: Readonly<Record<string, Story>> = {
+const scenarios: Readonly<Record<string, Scenario>> = {
   'alone, and again': {
     calls: [
       'info',
@@ -76,7 +76,7 @@ const stories: Readonly<Record<string, Story>> = {
     calls: [`format -t ${clusterId} -s -f group.version=0 -f share.version=0`, 'info'],
   },
   'an older release': { calls: [`format -t ${clusterId} -s -r 3.8`] },
-  refusals: {
+  errors: {
     calls: [
       `format -t ${clusterId} -s -r 9.9`,
       `format -t ${clusterId} -s -f foo=1`,
@@ -109,12 +109,12 @@ const stories: Readonly<Record<string, Story>> = {
   },
 };
 
-async function tell(story: Story, run: Run, home: string): Promise<string[]> {
+async function tell(scenario: Scenario, run: Run, home: string): Promise<string[]> {
   const file = join(home, 'server.properties');
-  const written = propertiesText(properties(home, story.changes ?? {})).replaceAll('HOME', home);
+  const written = propertiesText(properties(home, scenario.changes ?? {})).replaceAll('HOME', home);
   writeFileSync(file, written);
   const told: string[] = [];
-  for (const call of story.calls) {
+  for (const call of scenario.calls) {
     const words = call.split(' ');
     if (words[0] === 'info' || words[0] === 'format') words.push('-c', file);
     const ran = await run(words);
@@ -149,10 +149,10 @@ test('the storage tool says, answers and leaves what that of Apache Kafka does',
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());
-  for (const [name, story] of Object.entries(stories)) {
+  for (const [name, scenario] of Object.entries(scenarios)) {
     const [a, b] = [tempDirFor(t), tempDirFor(t)];
-    const theirs = await tell(story, (args) => tools.run(storageTool, args), a);
-    assert.deepEqual(await tell(story, ours, b), theirs, name);
+    const theirs = await tell(scenario, (args) => tools.run(storageTool, args), a);
+    assert.deepEqual(await tell(scenario, ours, b), theirs, name);
   }
 });
 
@@ -170,10 +170,10 @@ test('checkpoints of initial controllers hold the records that those of Apache K
   const tools = new ApacheTools();
   t.after(() => tools.close());
   const voters = `1@127.0.0.1:9093:${directoryId},2@localhost:9095:${otherDirectoryId},3@c.example:9:${clusterId}`;
-  const story = { calls: [`format -t ${clusterId} -f share.version=1 -I ${voters}`] };
+  const scenario = { calls: [`format -t ${clusterId} -f share.version=1 -I ${voters}`] };
   const [a, b] = [tempDirFor(t), tempDirFor(t)];
-  await tell(story, (args) => tools.run(storageTool, args), a);
-  await tell(story, ours, b);
+  await tell(scenario, (args) => tools.run(storageTool, args), a);
+  await tell(scenario, ours, b);
   const name = '__cluster_metadata-0/00000000000000000000-0000000000.checkpoint';
   const theirs = await dump(tools, join(a, 'a', name));
   assert.match(theirs, /isvalid: true/);
@@ -239,13 +239,13 @@ test('the first users are written without their passwords, and an invalid user s
   const file = join(home, 'server.properties');
   writeFileSync(file, propertiesText(properties(home, {})));
   const formatWith = (user: string): Promise<Ran> => ours(['format', '-t', clusterId, '-s', '-c', file, '-S', user]);
-  const refusals: readonly (readonly [user: string, text: RegExp])[] = [
+  const errors: readonly (readonly [user: string, text: RegExp])[] = [
     ['SCRAM-SHA-1=[name=alice,password=geheim]', /^The add-scram mechanism SCRAM-SHA-1 is not supported/],
     ['SCRAM-SHA-256=[name=alice]', /^You must supply one of 'password' or 'saltedpassword'/],
     ['SCRAM-SHA-256=[name=alice,password=geheim,iterations=10]', /^The 'iterations' value must be >= 4096/],
     ['SCRAM-SHA-256=[name=alice,password=geheim,more=1]', /^Unknown SCRAM configurations: more/],
   ];
-  for (const [user, text] of refusals) {
+  for (const [user, text] of errors) {
     const ran = await formatWith(user);
     assert.equal(ran.code, 1);
     assert.match(ran.stderr, text);

@@ -89,10 +89,10 @@ test('kafkajs produces: acks, gzip, keys, headers and several topics at once', a
     records.map(({ value }) => value),
     [0, 1, -1].flatMap((acks) => [0, 0].flatMap(() => Array.from({ length: 50 }, (_, n) => `${acks} ${n}`))),
   );
-  const answers = await producer.sendBatch({
+  const responses = await producer.sendBatch({
     topicMessages: ['a', 'b'].map((topic) => ({ topic, messages: [{ value: topic, headers: { h: 'x' } }] })),
   });
-  assert.deepEqual(answers.map(({ topicName, errorCode, baseOffset }) => [topicName, errorCode, baseOffset]).sort(), [
+  assert.deepEqual(responses.map(({ topicName, errorCode, baseOffset }) => [topicName, errorCode, baseOffset]).sort(), [
     ['a', 0, '0'],
     ['b', 0, '0'],
   ]);

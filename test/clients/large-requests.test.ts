@@ -28,7 +28,7 @@ test('a produce of many megabytes to partitions of all threads is appended and r
       const partitionData = Array.from({ length: partitions }, (_, index) => ({ index, records }));
       const request = { acks: -1, timeoutMs: 30_000, topicData: [{ name: 'large', partitionData }] };
       const { responses } = (await client.call(apiKey.Produce, 9, request)) as ProduceResponse;
-      const codes = responses[0].partitionResponses.map((answer) => answer.errorCode);
+      const codes = responses[0].partitionResponses.map((response) => response.errorCode);
       assert.deepEqual(codes, new Array(partitions).fill(errorCode.NONE), `${kibibytes} KiB`);
       expected.push(kibibytes << 10);
     }

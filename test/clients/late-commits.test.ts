@@ -40,8 +40,8 @@ function groupOf(cluster: TestCluster): Promise<string> {
 
 async function commit(port: number, groupId: string, committedOffset: bigint): Promise<number> {
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
-  const answer = await callOnce<OffsetCommitResponse>(port, apiKey.OffsetCommit, 8, { groupId, topics });
-  return answer.topics[0]!.partitions[0]!.errorCode;
+  const response = await callOnce<OffsetCommitResponse>(port, apiKey.OffsetCommit, 8, { groupId, topics });
+  return response.topics[0]!.partitions[0]!.errorCode;
 }
 
 async function fetched(port: number, groupId: string, requireStable: boolean) {

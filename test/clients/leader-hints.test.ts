@@ -117,10 +117,10 @@ test('who asks a broker that does not lead is told of the leader in the words of
 
 /** What two leaders say of themselves, without who they are. */
 function shapeOf({ responses, nodeEndpoints }: FetchResponse, id: number): unknown {
-  const [answer] = responses[0]!.partitions;
-  const { leaderId, leaderEpoch } = answer!.currentLeader;
+  const [response] = responses[0]!.partitions;
+  const { leaderId, leaderEpoch } = response!.currentLeader;
   return {
-    ...answer,
+    ...response,
     partitionIndex: 0,
     currentLeader: { isSelf: leaderId === id, leaderEpoch },
     nodes: nodeEndpoints.map(({ nodeId, host }) => [nodeId === id, host]),
@@ -129,8 +129,8 @@ function shapeOf({ responses, nodeEndpoints }: FetchResponse, id: number): unkno
 
 async function endOffset(place: Place, name: string): Promise<number> {
   const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -1n }] }];
-  const answer = await callOnce<ListOffsetsResponse>(place.port, apiKey.ListOffsets, 7, { replicaId: -1, topics });
-  return Number(answer.topics[0]!.partitions[0]!.offset);
+  const response = await callOnce<ListOffsetsResponse>(place.port, apiKey.ListOffsets, 7, { replicaId: -1, topics });
+  return Number(response.topics[0]!.partitions[0]!.offset);
 }
 
 const count = 150;

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ClusterClient, NoAnswer } from '../../bench/cluster/cluster-client.ts';
+import { ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { freeRange } from '../support/nodes/free-port.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
@@ -64,7 +64,7 @@ test('a cluster is started, stopped by Ctrl-C, and goes on with its data', async
   assert.match(second.output, /^going on with cluster /m);
   await until(async () => {
     const isr = await client.isrOf('kept').catch((error: unknown) => {
-      if (error instanceof NoAnswer) return null;
+      if (error instanceof NoResponse) return null;
       throw error;
     });
     return isr?.size === 3 && [...isr.values()].every((nodes) => nodes.length === 1);

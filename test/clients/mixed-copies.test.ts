@@ -25,8 +25,8 @@ const properties = {
 async function create(client: Client, name: string): Promise<void> {
   const assignments = leaders.map((broker, partitionIndex) => ({ partitionIndex, brokerIds: [broker] }));
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments }];
-  const answer = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true });
-  assert.equal(answer.topics[0]!.errorCode, 0, `${name}: ${answer.topics[0]!.errorMessage}`);
+  const response = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true });
+  assert.equal(response.topics[0]!.errorCode, 0, `${name}: ${response.topics[0]!.errorMessage}`);
 }
 
 /** The first of `word-0`, `word-1` and so on that the broker coordinates. `keyType`: 0 for groups, 1 for transactions. */

@@ -145,7 +145,7 @@ async function outlive(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>
   return written;
 }
 
-async function story(t: TestContext, nodes: Nodes): Promise<void> {
+async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
   await startFirst(t, nodes);
   await makeTopics(nodes, 'first');
   await spreadLeaders(nodes);
@@ -192,7 +192,7 @@ const patient = {
 test('one of ours and two of Apache Kafka: each leads, follows, ends, and comes back with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const places = await freePlaces(3);
-  await story(t, [
+  await scenario(t, [
     new ClusterNode(places[0], places, { properties }),
     new ClusterNode(places[1], places, { of: 'apache', properties: patient }),
     new ClusterNode(places[2], places, { of: 'apache', properties: patient }),
@@ -202,7 +202,7 @@ test('one of ours and two of Apache Kafka: each leads, follows, ends, and comes 
 test('one of Apache Kafka and two of ours: the same', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const places = await freePlaces(3);
-  await story(t, [
+  await scenario(t, [
     new ClusterNode(places[0], places, { of: 'apache', properties }),
     new ClusterNode(places[1], places, { properties: patient }),
     new ClusterNode(places[2], places, { properties: patient }),

@@ -123,11 +123,11 @@ test('each kind of broker uses the share coordinator of the other, and goes on w
   // Ours coordinates the group, and Apache's broker its state.
   await until(async () => {
     const topics = [{ topicName, partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0n })) }];
-    const answer = await callOnce<AlterShareGroupOffsetsResponse>(ourPort, apiKey.AlterShareGroupOffsets, 0, {
+    const response = await callOnce<AlterShareGroupOffsetsResponse>(ourPort, apiKey.AlterShareGroupOffsets, 0, {
       groupId,
       topics,
     });
-    return answer.responses[0]?.partitions.every(({ errorCode }) => errorCode === 0) === true;
+    return response.responses[0]?.partitions.every(({ errorCode }) => errorCode === 0) === true;
   });
   await join(ourPort, 2);
   await accept(clients[1], topicId, 1, 2n, 4n);

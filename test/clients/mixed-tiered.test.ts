@@ -34,18 +34,18 @@ async function place(client: Client, topic: string, replicas: readonly number[])
 
 /** Apache Kafka answers UNKNOWN_SERVER_ERROR until it has read the topic of the tier. Returns how often it did. */
 async function readAfterStart(topic: TieredTopic, first: number): Promise<number> {
-  let refusals = 0;
+  let errors = 0;
   await until(async () => {
     try {
       await topic.assertReadable(first);
       return true;
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== errorCode.UNKNOWN_SERVER_ERROR) throw error;
-      refusals++;
+      errors++;
       return false;
     }
   }, 'Apache Kafka reads from the tier');
-  return refusals;
+  return errors;
 }
 
 /** Each record is what our codec makes of it, and stands where our partitioner puts it. Answers who wrote them. */
@@ -124,8 +124,8 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   await cluster.node(apache).stop();
   await cluster.node(apache).start();
   await place(client, 'shared', [apache, ours]);
-  const refusals = await readAfterStart(topic, 2200);
-  t.diagnostic(`Apache Kafka refused ${refusals} reads after its start`);
+  const errors = await readAfterStart(topic, 2200);
+  t.diagnostic(`Apache Kafka refused ${errors} reads after its start`);
 
   await place(client, 'shared', [ours, apache]);
   await topic.write(10);

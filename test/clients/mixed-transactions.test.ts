@@ -45,8 +45,8 @@ test('a transaction that an Apache Kafka broker coordinates ends, also with a pa
   }
   const init = { transactionalId, transactionTimeoutMs: 60_000 };
   const producer = await eventually(async () => {
-    const answer = await callOnce<InitProducerIdResponse>(theirPort, apiKey.InitProducerId, 4, init);
-    return answer.errorCode === 0 ? answer : undefined;
+    const response = await callOnce<InitProducerIdResponse>(theirPort, apiKey.InitProducerId, 4, init);
+    return response.errorCode === 0 ? response : undefined;
   }, 'a producer id');
   const { producerId, producerEpoch } = producer;
   const refused = await callOnce<InitProducerIdResponse>(ourPort, apiKey.InitProducerId, 4, init);
@@ -62,8 +62,8 @@ test('a transaction that an Apache Kafka broker coordinates ends, also with a pa
   assert.equal((await callOnce<EndTxnResponse>(theirPort, apiKey.EndTxn, 3, end)).errorCode, 0);
   await eventually(async () => {
     const request = { transactionalIds: [transactionalId] };
-    const answer = await callOnce<DescribeTransactionsResponse>(theirPort, apiKey.DescribeTransactions, 0, request);
-    const { transactionState } = answer.transactionStates[0]!;
+    const response = await callOnce<DescribeTransactionsResponse>(theirPort, apiKey.DescribeTransactions, 0, request);
+    const { transactionState } = response.transactionStates[0]!;
     return transactionState === 'CompleteAbort' ? true : undefined;
   }, 'the transaction has ended');
 });

@@ -36,7 +36,7 @@ async function makeNodes(
 const toJoin = '--no-initial-controllers';
 
 /** The first is a quorum alone; the others join it, and it is voted out. */
-async function story(t: TestContext, programs: Three<Program>): Promise<void> {
+async function scenario(t: TestContext, programs: Three<Program>): Promise<void> {
   const members = await makeNodes(t, programs);
   const places = members.map(({ place }) => place);
   const [first, second, third] = members;
@@ -74,12 +74,12 @@ async function story(t: TestContext, programs: Three<Program>): Promise<void> {
 
 test('a quorum of one node of Apache Kafka takes one of ours and one of its own, and votes itself out', async (t) => {
   if (!requireApacheKafka(t)) return;
-  await story(t, ['apache', 'millrace', 'apache']);
+  await scenario(t, ['apache', 'millrace', 'apache']);
 });
 
 test('a quorum of one node of ours takes two of Apache Kafka, and votes itself out', async (t) => {
   if (!requireApacheKafka(t)) return;
-  await story(t, ['millrace', 'apache', 'apache']);
+  await scenario(t, ['millrace', 'apache', 'apache']);
 });
 
 /** The others join the first by themselves, and the second does so again after it has lost its disk. */

@@ -31,7 +31,7 @@ async function fill(client: NodeClient, topic: string, batches: number): Promise
 }
 
 /** What the node answers to moves that can't be. */
-async function refusals(client: NodeClient, path: string): Promise<number[]> {
+async function errors(client: NodeClient, path: string): Promise<number[]> {
   const long = 'x'.repeat(230);
   await client.createTopic(long);
   const cordon = async (paths: string): Promise<void> => {
@@ -91,7 +91,7 @@ test('what Apache Kafka refuses is refused alike, and a move that it began goes 
   await client.createTopic('t');
   const from = await eventually(async () => (await client.placeOf('t', 0)).current ?? false, 'the topic has a log');
   const to = directories.find((path) => path !== from)!;
-  const refused = await refusals(client, from);
+  const refused = await errors(client, from);
   const unused = await listUnused(client);
   await fill(client, 't', 60);
   assert.equal(await client.setBrokerConfig(throttle, '100000'), 0);
@@ -127,7 +127,7 @@ test('what Apache Kafka refuses is refused alike, and a move that it began goes 
   const [, fresh] = await startOurs(t, other.properties);
   await fresh.createTopic('t');
   await fill(fresh, 't', 1);
-  assert.deepEqual(await refusals(fresh, other.directories[0]), refused);
+  assert.deepEqual(await errors(fresh, other.directories[0]), refused);
   assert.deepEqual(await listUnused(fresh), unused);
 });
 

@@ -34,9 +34,9 @@ interface Identity {
 async function begin(client: Client, transactionalId: string, value: string, offset: number): Promise<Identity> {
   const coordinatorOf = { transaction: transactionalId };
   const init = { transactionalId, transactionTimeoutMs: 600_000 };
-  const answer = await client.call(apiKey.InitProducerId, init, { coordinatorOf });
-  assert.equal(answer.errorCode, 0, transactionalId);
-  const { producerId, producerEpoch } = answer;
+  const response = await client.call(apiKey.InitProducerId, init, { coordinatorOf });
+  assert.equal(response.errorCode, 0, transactionalId);
+  const { producerId, producerEpoch } = response;
   const records = new BatchBuilder({ producerId, producerEpoch, baseSequence: 0, isTransactional: true })
     .append(Date.now(), null, encoder.encode(value))
     .build(checksum);
@@ -56,8 +56,8 @@ async function begin(client: Client, transactionalId: string, value: string, off
 
 async function end(client: Client, transactionalId: string, identity: Identity, committed: boolean): Promise<void> {
   const coordinatorOf = { transaction: transactionalId };
-  const answer = await client.call(apiKey.EndTxn, { transactionalId, ...identity, committed }, { coordinatorOf });
-  assert.equal(answer.errorCode, 0, transactionalId);
+  const response = await client.call(apiKey.EndTxn, { transactionalId, ...identity, committed }, { coordinatorOf });
+  assert.equal(response.errorCode, 0, transactionalId);
 }
 
 /** A transaction of each fate. The one that stays open is the oldest. */

@@ -127,8 +127,8 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
   'tells what is wrong by name': async (client) => {
     await assert.rejects(client.admin.createTopic({ name: 'no/name' }), isError(errorCode.INVALID_TOPIC_EXCEPTION));
     await assert.rejects(client.admin.topic('absent'), /topic absent: UNKNOWN_TOPIC_OR_PARTITION/);
-    const answer = await client.call(apiKey.DescribeGroups, { groups: ['x'] }, { coordinatorOf: { group: 'x' } });
-    assert.equal(answer.groups[0]!.groupId, 'x');
+    const response = await client.call(apiKey.DescribeGroups, { groups: ['x'] }, { coordinatorOf: { group: 'x' } });
+    assert.equal(response.groups[0]!.groupId, 'x');
   },
 };
 

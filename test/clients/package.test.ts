@@ -12,7 +12,7 @@ import { dieWithUs } from '../support/nodes/run-command.ts';
 import { nodeRelease, nodeReleases } from './node-release.ts';
 
 const root = resolve(import.meta.dirname, '../..');
-const mostInstalledBytes = 20_000_000;
+const maxInstalledBytes = 20_000_000;
 
 /** Starts `millrace` there, creates a topic through its scripts, restores it from a backup, and reads back a record. */
 async function serve({ directory, env }: Installation): Promise<void> {
@@ -103,7 +103,7 @@ describe('the packed file', () => {
     const { directory } = installedBy(process.execPath);
     const files = globSync('node_modules/**/*', { cwd: directory });
     const bytes = files.reduce((sum, file) => sum + statSync(join(directory, file)).size, 0);
-    assert.ok(bytes < mostInstalledBytes, `${bytes} bytes are installed`);
+    assert.ok(bytes < maxInstalledBytes, `${bytes} bytes are installed`);
     const sources = files.filter((file) => /^node_modules\/millrace\/.*(?<!\.d)\.ts$/.test(file));
     assert.deepEqual(sources, []);
     const use = `startBroker({ topics: { a: { partitions: 3 } } }).then((broker) => broker.address.length);

@@ -10,12 +10,12 @@ import type { CreateAclsResponse } from '#engine/protocol/generated/create-acls-
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { type BothBrokers, useBothBrokers } from '../support/apache/both-brokers.ts';
-import { answerOf, type ComparedNode, comparedNode } from '../support/apache/compared-node.ts';
+import { type ComparedNode, comparedNode, responseOf } from '../support/apache/compared-node.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
-import { refusalsOfApache, refusalsOfMillrace } from './audited-refusals.ts';
+import { errorsOfApache, errorsOfMillrace } from './audited-refusals.ts';
 import type { DifferentialCase } from './differential-cases.ts';
 import { firstCases, firstRules, lastCases, lastRules, topics } from './permission-cases.ts';
 import { ruleCases } from './rule-cases.ts';
@@ -52,9 +52,9 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
     if (noIdsYet !== 0) return false;
     const internal = ['__consumer_offsets', '__transaction_state'];
     const request = { topics: [...topics, ...internal].map((name) => ({ name })), allowAutoTopicCreation: false };
-    const answer = await client.call<MetadataResponse>(apiKey.Metadata, 12, request);
-    for (const { name, topicId } of answer.topics) topicIds.set(name ?? '', topicId);
-    return answer.topics.every(
+    const response = await client.call<MetadataResponse>(apiKey.Metadata, 12, request);
+    for (const { name, topicId } of response.topics) topicIds.set(name ?? '', topicId);
+    return response.topics.every(
       ({ errorCode, partitions }) => errorCode === 0 && partitions.every((p) => p.errorCode === 0),
     );
   });
@@ -75,7 +75,7 @@ async function addRules(port: number, creations: readonly object[]): Promise<voi
 async function compare({ theirs, ours }: BothBrokers<ComparedNode>, cases: readonly DifferentialCase[]): Promise<void> {
   const differing: string[] = [];
   for (const one of cases) {
-    const [expected, actual] = [await answerOf(theirs, one), await answerOf(ours, one)];
+    const [expected, actual] = [await responseOf(theirs, one), await responseOf(ours, one)];
     try {
       assert.deepEqual(actual, expected);
     } catch (error) {
@@ -97,9 +97,9 @@ test('the audit logs agree: they have what the client attempted, and nothing tha
   const last = 'secret-last';
   const request = { topics: [{ name: last }], allowAutoTopicCreation: false };
   for (const node of [both.theirs, both.ours])
-    await answerOf(node, { key: apiKey.Metadata, version: 9, message: request });
-  const logs = (): [string[], string[]] => [refusalsOfMillrace(auditLog), refusalsOfApache(both.apache.output())];
-  await until(() => logs().every((refusals) => refusals.includes(`DESCRIBE TOPIC ${last}`)));
+    await responseOf(node, { key: apiKey.Metadata, version: 9, message: request });
+  const logs = (): [string[], string[]] => [errorsOfMillrace(auditLog), errorsOfApache(both.apache.output())];
+  await until(() => logs().every((errors) => errors.includes(`DESCRIBE TOPIC ${last}`)));
   const [ours, theirs] = logs();
   assert.deepEqual(ours.sort(), theirs.sort());
 });

@@ -106,13 +106,13 @@ test('kafka-reassign-partitions proposes a move, makes it, and cancels one that 
   await cluster.node(3).kill();
   const away = [{ partitionIndex: 0, replicas: [2, 3] }];
   const asked = { timeoutMs: 30_000, topics: [{ name: 'stuck', partitions: away }] };
-  const answer = await callOnce<AlterPartitionReassignmentsResponse>(
+  const response = await callOnce<AlterPartitionReassignmentsResponse>(
     cluster.portOf(1),
     apiKey.AlterPartitionReassignments,
     1,
     asked,
   );
-  assert.equal(answer.responses[0]!.partitions[0]!.errorCode, 0);
+  assert.equal(response.responses[0]!.partitions[0]!.errorCode, 0);
   const partitions = [{ topic: 'stuck', partition: 0, replicas: [2, 3] }];
   const stuck = ['--reassignment-json-file', json('stuck', { version: 1, partitions })];
   assert.match(await run(tool.reassignPartitions, '--list'), /stuck-0: replicas: 2,3,1\. adding: 3\. removing: 1\./);

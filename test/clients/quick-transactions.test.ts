@@ -57,9 +57,9 @@ for (const [epoch, version] of Object.entries(versions)) {
     await using client = await connect({ bootstrap: node.bootstrap });
     await client.admin.createTopic({ name, partitions: 1 });
     const init = { transactionalId, transactionTimeoutMs: 60_000 };
-    const answer = await client.call(apiKey.InitProducerId, init, { coordinatorOf });
-    assert.equal(answer.errorCode, 0);
-    let { producerId, producerEpoch } = answer;
+    const response = await client.call(apiKey.InitProducerId, init, { coordinatorOf });
+    assert.equal(response.errorCode, 0);
+    let { producerId, producerEpoch } = response;
     const refused: number[] = [];
     let sequence = 0;
     for (let index = 0; index < transactions; index++) {

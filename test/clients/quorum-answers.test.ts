@@ -234,10 +234,10 @@ const voters: readonly Case[] = [
 ];
 
 /** Every error code, leader and epoch of an answer, in order. */
-function essence(answer: unknown, found: string[] = []): string[] {
-  if (Array.isArray(answer)) for (const each of answer) essence(each, found);
-  else if (typeof answer === 'object' && answer !== null && !(answer instanceof Uint8Array)) {
-    for (const [key, value] of Object.entries(answer)) {
+function essence(response: unknown, found: string[] = []): string[] {
+  if (Array.isArray(response)) for (const each of response) essence(each, found);
+  else if (typeof response === 'object' && response !== null && !(response instanceof Uint8Array)) {
+    for (const [key, value] of Object.entries(response)) {
       const isTold = ['errorCode', 'leaderId', 'leaderEpoch', 'voteGranted'].includes(key);
       if (isTold) found.push(`${key}=${String(value)}`);
       else essence(value, found);
@@ -246,7 +246,7 @@ function essence(answer: unknown, found: string[] = []): string[] {
   return found;
 }
 
-async function answers(port: number, directory: string, cases: readonly Case[]): Promise<Map<string, string>> {
+async function respondsTo(port: number, directory: string, cases: readonly Case[]): Promise<Map<string, string>> {
   const properties = readFileSync(join(directory, 'meta.properties'), 'utf8');
   const directoryId = /directory\.id=(.*)/.exec(properties)![1]!;
   const clusterId = /cluster\.id=(.*)/.exec(properties)![1]!;
@@ -270,17 +270,17 @@ test('a quorum of one answers as that of Apache Kafka does', async (t) => {
   t.after(() => apache.stop());
   const ours = await startMillrace({}, t);
   const cases = [...votes, ...epochs, ...fetches, ...voters];
-  const expected = await answers(apache.controllerPort, apache.logDirectory, cases);
-  const actual = await answers(ours.controllerPort, ours.directory, cases);
+  const expected = await respondsTo(apache.controllerPort, apache.logDirectory, cases);
+  const actual = await respondsTo(ours.controllerPort, ours.directory, cases);
   assert.deepEqual(Object.fromEntries(actual), Object.fromEntries(expected));
 });
 
 /** Apache Kafka answers each of these UNKNOWN_SERVER_ERROR: it means other codes, and fails to write them. */
 test('a snapshot that cannot be had is refused with the code that says why', async (t) => {
   const ours = await startMillrace({}, t);
-  const found = await answers(ours.controllerPort, ours.directory, snapshots);
+  const found = await respondsTo(ours.controllerPort, ours.directory, snapshots);
   assert.deepEqual(
-    [...found.values()].map((answer) => /errorCode=(\d+)(?: errorCode=(\d+))?/.exec(answer)!.slice(1, 3)),
+    [...found.values()].map((response) => /errorCode=(\d+)(?: errorCode=(\d+))?/.exec(response)!.slice(1, 3)),
     [
       ['104', undefined],
       ['0', '3'],

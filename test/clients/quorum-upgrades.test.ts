@@ -45,10 +45,10 @@ async function everywhere(places: readonly Place[], version: number): Promise<vo
 }
 
 async function registeredControllers({ controllerPort }: Place): Promise<number[]> {
-  const answer = await callOnce<DescribeClusterResponse>(controllerPort, apiKey.DescribeCluster, 1, {
+  const response = await callOnce<DescribeClusterResponse>(controllerPort, apiKey.DescribeCluster, 1, {
     endpointType: 2,
   });
-  return answer.brokers.map(({ brokerId }) => brokerId).sort();
+  return response.brokers.map(({ brokerId }) => brokerId).sort();
 }
 
 test('an older cluster is upgraded: its controllers are registered, its voters move into the log, and then come and go', async (t) => {

@@ -149,7 +149,7 @@ test('a client that made many partitions may not make more for a while', async (
 
 test('new connections from one address come one after the other', async () => {
   const ip = ['--entity-type', 'ips', '--entity-name', '127.0.0.1'];
-  const answered = async (): Promise<number> => {
+  const onResponse = async (): Promise<number> => {
     const startMs = performance.now();
     const connection = await TestConnection.connect(node.port);
     await connection.call(apiKey.ApiVersions, 0, {});
@@ -159,7 +159,7 @@ test('new connections from one address come one after the other', async () => {
   await set(ip, 'connection_creation_rate=2');
   try {
     // Two connections are accepted at once, so the sixth waits about two seconds.
-    const times = await Promise.all(Array.from({ length: 6 }, answered));
+    const times = await Promise.all(Array.from({ length: 6 }, onResponse));
     assert.ok(Math.max(...times) >= 1000, times.join());
   } finally {
     await unset(ip, 'connection_creation_rate');

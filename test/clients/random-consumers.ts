@@ -18,7 +18,7 @@ interface Place {
 
 const subscriptions = [['a'], ['b'], ['a', 'b']];
 
-export class RandomCourse {
+export class RandomScenario {
   private readonly random: SeededRandom;
   private readonly node: Listener;
   private readonly group: string;
@@ -71,9 +71,9 @@ export class RandomCourse {
 
   private async beat(label: string, place: Place, more: object): Promise<void> {
     const { member, instanceId } = place;
-    const answer = await member!.beat(label, { ...more, ...(instanceId === null ? {} : { instanceId }) });
-    if (answer.errorCode !== 0) place.member = null;
-    else if (answer.assignment !== null) place.told = partitionsOf(answer);
+    const response = await member!.beat(label, { ...more, ...(instanceId === null ? {} : { instanceId }) });
+    if (response.errorCode !== 0) place.member = null;
+    else if (response.assignment !== null) place.told = partitionsOf(response);
   }
 
   private async leave(label: string, place: Place, memberEpoch: number): Promise<void> {

@@ -7,7 +7,12 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { type ControllerStory, type StoryNode, tellStory, type WantedIsr } from '../support/apache/controller-story.ts';
+import {
+  type ControllerScenario,
+  runScenario,
+  type ScenarioNode,
+  type WantedIsr,
+} from '../support/apache/controller-story.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
@@ -17,58 +22,58 @@ const properties = { 'broker.session.timeout.ms': '600000' };
 class Lost {
   readonly topic: string;
   readonly ids: readonly [number, number, number];
-  readonly #story: ControllerStory;
+  readonly #scenario: ControllerScenario;
 
-  constructor(story: ControllerStory, at: number) {
+  constructor(scenario: ControllerScenario, at: number) {
     this.topic = `lost-${at}`;
     // Apache Kafka writes eligible leaders as a Java set has them: by their ids modulo 16.
     const first = 10 + 16 * at;
     this.ids = [first, first + 1, first + 2];
-    this.#story = story;
+    this.#scenario = scenario;
   }
 
   async allGo(configs: Readonly<Record<string, string>>): Promise<void> {
-    await this.#story.start(...this.ids);
-    await this.#story.createTopic(this.topic, [this.ids], configs);
-    for (const id of this.ids.toReversed()) await this.#story.heartbeat(id, { wantFence: true });
-    await this.#story.describe(this.topic);
+    await this.#scenario.start(...this.ids);
+    await this.#scenario.createTopic(this.topic, [this.ids], configs);
+    for (const id of this.ids.toReversed()) await this.#scenario.heartbeat(id, { wantFence: true });
+    await this.#scenario.describe(this.topic);
   }
 
   /** Another process of the broker; `clean` if the one before it was stopped in order. */
   async register(which: number, how: 'clean' | 'unclean'): Promise<void> {
-    await this.#story.register(this.ids[which]!, { incarnation: 1, previous: how === 'clean' ? 'last' : 'none' });
-    await this.#story.describe(this.topic);
+    await this.#scenario.register(this.ids[which]!, { incarnation: 1, previous: how === 'clean' ? 'last' : 'none' });
+    await this.#scenario.describe(this.topic);
   }
 
   async comes(which: number): Promise<void> {
-    await this.#story.heartbeat(this.ids[which]!);
-    await this.#story.describe(this.topic);
+    await this.#scenario.heartbeat(this.ids[which]!);
+    await this.#scenario.describe(this.topic);
   }
 
   async goes(which: number): Promise<void> {
-    await this.#story.heartbeat(this.ids[which]!, { wantFence: true });
-    await this.#story.describe(this.topic);
+    await this.#scenario.heartbeat(this.ids[which]!, { wantFence: true });
+    await this.#scenario.describe(this.topic);
   }
 
   async elect(type: 'preferred' | 'unclean'): Promise<void> {
-    await this.#story.elect(type === 'preferred' ? 0 : 1, this.topic, [0]);
-    await this.#story.describe(this.topic);
+    await this.#scenario.elect(type === 'preferred' ? 0 : 1, this.topic, [0]);
+    await this.#scenario.describe(this.topic);
   }
 
   async reassign(...to: readonly number[]): Promise<void> {
-    await this.#story.reassign(
+    await this.#scenario.reassign(
       this.topic,
       0,
       to.map((which) => this.ids[which]!),
     );
-    await this.#story.describe(this.topic);
+    await this.#scenario.describe(this.topic);
   }
 
   /** The first of the ISR asks for it. */
   async alter(epochs: Pick<WantedIsr, 'leaderEpoch' | 'partitionEpoch'>, isr: number[], recovering = false) {
     const ids = isr.map((which) => this.ids[which]!);
-    await this.#story.alterPartition(ids[0]!, [{ ...epochs, topic: this.topic, isr: ids, recovering }]);
-    await this.#story.describe(this.topic);
+    await this.#scenario.alterPartition(ids[0]!, [{ ...epochs, topic: this.topic, isr: ids, recovering }]);
+    await this.#scenario.describe(this.topic);
   }
 }
 
@@ -178,21 +183,21 @@ interface Recovered {
   readonly records: readonly unknown[];
 }
 
-async function recoverAll(node: StoryNode, restart: () => Promise<void>): Promise<Recovered> {
+async function recoverAll(node: ScenarioNode, restart: () => Promise<void>): Promise<Recovered> {
   const chapters = new Map<string, readonly unknown[]>();
-  const { records } = await tellStory(async (story) => {
+  const { records } = await runScenario(async (scenario) => {
     const all = Object.entries(recoveries).map(([title, recovery], at) => ({
       title,
       recovery,
-      lost: new Lost(story, at),
+      lost: new Lost(scenario, at),
     }));
     for (const { recovery, lost } of all) await lost.allGo(recovery.configs);
     await restart();
-    await story.reconnect();
+    await scenario.reconnect();
     for (const { title, recovery, lost } of all) {
-      const from = story.told.length;
+      const from = scenario.told.length;
       await recovery.comeBack(lost);
-      chapters.set(title, story.told.slice(from));
+      chapters.set(title, scenario.told.slice(from));
     }
   }, node);
   return { chapters, records };

@@ -15,7 +15,7 @@ let url: string;
 before(async () => {
   url = `http://127.0.0.1:${await freePort()}`;
   broker = await startBroker({ topics: ['users'], properties: { 'millrace.http.listeners': url } });
-  await untilAnswers(url);
+  await untilResponds(url);
 });
 after(() => broker?.stop());
 
@@ -94,7 +94,7 @@ in_header('header-avro', AvroSerializer(client, latest.schema.schema_str, conf=c
 in_header('header-protobuf', ProtobufSerializer(Status, client, conf), Status(code=7, message='no'))
 `;
 
-import { untilAnswers } from '../support/nodes/until.ts';
+import { untilResponds } from '../support/nodes/until.ts';
 
 test('Confluent’s Python client writes and reads Avro, JSON and Protobuf', async (t) => {
   const env = requireConfluentKafka(t);
@@ -116,8 +116,8 @@ async function throughCheckedTopic(line: string): Promise<unknown> {
   await using producer = client.producer({});
   const headers = [{ key: '__value_schema_id', value: Buffer.from(header, 'hex') }];
   await producer.send({ topic: name, value: Buffer.from(value, 'hex'), headers });
-  const answer = await fetch(`${url}/console/api/topics/${name}/messages?from=earliest`);
-  const { records } = (await answer.json()) as { records: { value: unknown }[] };
+  const response = await fetch(`${url}/console/api/topics/${name}/messages?from=earliest`);
+  const { records } = (await response.json()) as { records: { value: unknown }[] };
   return records[0]?.value;
 }
 

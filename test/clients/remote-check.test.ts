@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { describeSegment } from '../../cli/millrace/remote/describe-segment.ts';
 import { connect } from '../../client/client.ts';
-import { readCatalogue, writeRemoteEvents } from '../../client/remote-metadata.ts';
+import { readCatalog, writeRemoteEvents } from '../../client/remote-metadata.ts';
 import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
 import { changeEvent } from '../../engine/remote/metadata-records.ts';
 import { segmentState } from '../../engine/remote/segment-metadata.ts';
@@ -45,7 +45,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   await using producer = client.producer();
   await producer.send({ topic: 'orders', value: Buffer.from('one') });
   const segment = await eventually(async () => {
-    const [partition] = (await readCatalogue(client)).partitions();
+    const [partition] = (await readCatalog(client)).partitions();
     return partition?.segments.find(({ state }) => state === segmentState.copyFinished);
   });
   assert.match(await check(''), /: 1 segments.*\nNothing is missing, and there are no orphans/);
@@ -64,7 +64,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   const other = sampleSegment('other', 10, { topic: 'orders', partition: 0, topicId: segment.topicId });
   await store.copy(other.segment, other.content);
   await writeRemoteEvents(client, [changeEvent({ ...segment, state: segmentState.deleteStarted })]);
-  await until(async () => (await readCatalogue(client)).of(segment)?.get(segment.segmentId) === undefined);
+  await until(async () => (await readCatalog(client)).of(segment)?.get(segment.segmentId) === undefined);
   // A deposed leader ends its copy.
   await store.copy({ ...segment, leaderEpochs: segment.epochs, sizeBytes: 10 }, other.content);
   assert.match(await check('--repair'), /\nrecent +orders +\S+ +3 /);
@@ -83,7 +83,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
 
   const mistyped = join(tempDirFor(t), 'mistyped');
   const manager = 'remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage';
-  const refusal = await check(`--override ${manager} --override rsm.config.dir=${mistyped}`, 1);
-  assert.match(refusal, /rsm.config.dir must be a readable directory: ENOENT/);
+  const error = await check(`--override ${manager} --override rsm.config.dir=${mistyped}`, 1);
+  assert.match(error, /rsm.config.dir must be a readable directory: ENOENT/);
   assert.ok(!existsSync(mistyped));
 });

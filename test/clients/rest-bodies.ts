@@ -8,7 +8,7 @@ export interface Body {
   readonly [field: string]: Body;
 }
 
-export interface Answer {
+export interface Response {
   readonly status: number;
   readonly type: string | null;
   readonly body: Body;
@@ -18,7 +18,7 @@ export interface Answer {
 export interface StartedProxy {
   readonly broker: () => Broker;
   readonly root: () => string;
-  readonly ask: (method: string, path: string, body?: unknown, format?: string) => Promise<Answer>;
+  readonly ask: (method: string, path: string, body?: unknown, format?: string) => Promise<Response>;
   readonly clusterId: () => Promise<string>;
   readonly committed: (consumer: string, topic: string, partition: number) => Promise<unknown>;
 }

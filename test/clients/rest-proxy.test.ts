@@ -22,7 +22,7 @@ import { Payloads } from '../../gateway/shared/payloads.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';
-import { type Answer, testBodies } from './rest-bodies.ts';
+import { type Response as Answer, testBodies } from './rest-bodies.ts';
 
 let broker: Broker;
 let gateway: Gateway;
@@ -43,15 +43,15 @@ after(async () => {
 
 async function ask(method: string, path: string, body?: unknown, format = 'json'): Promise<Answer> {
   const type = `application/vnd.kafka.${format}.v2+json`;
-  const answer = await fetch(`${root}${path}`, {
+  const response = await fetch(`${root}${path}`, {
     method,
     headers: body === undefined ? {} : { 'Content-Type': type },
     ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
   });
-  const text = await answer.text();
+  const text = await response.text();
   return {
-    status: answer.status,
-    type: answer.headers.get('content-type'),
+    status: response.status,
+    type: response.headers.get('content-type'),
     body: text === '' ? null : JSON.parse(text),
   };
 }
@@ -103,9 +103,9 @@ async function committed(consumer: string, topic = 'orders', partition = 1): Pro
     headers: { 'Content-Length': body.length },
   });
   asked.end(body);
-  const [answer] = await once(asked, 'response');
+  const [response] = await once(asked, 'response');
   let text = '';
-  for await (const chunk of answer) text += chunk;
+  for await (const chunk of response) text += chunk;
   return JSON.parse(text).offsets;
 }
 
@@ -194,8 +194,8 @@ test('many records in one body are answered one by one', async () => {
   const records = Array.from({ length: 50 }, (_, index) =>
     JSON.stringify({ partition_id: 0, value: { type: 'JSON', data: index } }),
   );
-  const answer = await fetch(`${root}${path}`, { method: 'POST', body: records.join('\n') });
-  const lines = (await answer.text())
+  const response = await fetch(`${root}${path}`, { method: 'POST', body: records.join('\n') });
+  const lines = (await response.text())
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line).offset);
@@ -220,12 +220,12 @@ test('a record is answered before the next one arrives', async () => {
   await ask('POST', `/v3/clusters/${await clusterId()}/topics`, { topic_name: 'streamed', partitions_count: 1 });
   const sent = httpRequest(`${root}${path}`, { method: 'POST' });
   sent.write('{"value":{"type":"JSON","data":1}}');
-  const [answer] = await once(sent, 'response');
-  const answers = answer[Symbol.asyncIterator]();
-  assert.equal(JSON.parse((await answers.next()).value).offset, 0);
+  const [response] = await once(sent, 'response');
+  const responses = response[Symbol.asyncIterator]();
+  assert.equal(JSON.parse((await responses.next()).value).offset, 0);
   sent.end('{"value":{"type":"JSON","data":2}}');
-  assert.equal(JSON.parse((await answers.next()).value).offset, 1);
-  assert.equal((await answers.next()).done, true);
+  assert.equal(JSON.parse((await responses.next()).value).offset, 1);
+  assert.equal((await responses.next()).done, true);
 });
 
 test('a request with a mistake writes nothing', async () => {
@@ -242,11 +242,11 @@ test('a request with a mistake writes nothing', async () => {
     [`${cluster}${path}/records:batch`, { entries: [{ id: 'a', value: { data: 'aGk=' } }, 5] }, 'json'],
   ];
   for (const [route, body, format] of wrong) {
-    const answer = await ask('POST', route, body, format);
-    const code = Number(answer.body.error_code);
+    const response = await ask('POST', route, body, format);
+    const code = Number(response.body.error_code);
     assert.ok(code === 400 || code === 422, `${code} ${JSON.stringify(body)}`);
     // A stream of records was answered before the first of them fails.
-    assert.equal(answer.status, route.endsWith('/records') ? 200 : code);
+    assert.equal(response.status, route.endsWith('/records') ? 200 : code);
   }
   assert.deepEqual((await ask('GET', `${path}/partitions/0/offsets`)).body, { beginning_offset: 0, end_offset: 0 });
   assert.equal((await ask('POST', path, { records: [{ key: 1 }] }, 'avro')).body.error_code, 42201);
@@ -289,8 +289,8 @@ test('the console shows binary values in hex, and JSON with too many levels as t
     'odd',
     values.map((value) => ({ value })),
   );
-  const answer = await fetch(`${root}/console/api/topics/odd/messages?from=earliest`);
-  const text = await answer.text();
+  const response = await fetch(`${root}/console/api/topics/odd/messages?from=earliest`);
+  const text = await response.text();
   const { records } = JSON.parse(text) as { records: { value: unknown; valueType: string }[] };
   assert.deepEqual(
     records.map(({ valueType }) => valueType),
@@ -309,10 +309,10 @@ test('a browser gets records as they arrive, and continues after a lost connecti
   assert.match(new TextDecoder().decode(value), /^id: 0:\d+,1:\d+\n\n$/);
   const leaving = new AbortController();
   const headers = { 'Last-Event-ID': '0:49' };
-  const answer = await fetch(`${root}/topics/orders/events?partition=0`, { headers, signal: leaving.signal });
-  assert.equal(answer.headers.get('content-type'), 'text/event-stream');
+  const response = await fetch(`${root}/topics/orders/events?partition=0`, { headers, signal: leaving.signal });
+  assert.equal(response.headers.get('content-type'), 'text/event-stream');
   let text = '';
-  for await (const chunk of answer.body!.pipeThrough(new TextDecoderStream())) {
+  for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
     text += chunk;
     if (text.includes('"offset":50')) break;
   }
@@ -330,7 +330,7 @@ test('the client of a caller stays open until the caller has its answer, and is 
   // Several rounds of the look for idle clients.
   await sleep(50);
   await client.admin.nodes();
-  caller.answered();
+  caller.onResponse();
   await eventually(
     () =>
       client.admin.nodes().then(
@@ -353,13 +353,13 @@ function askerOf(client: Client, routesOf: (services: RestServices) => Route[]) 
     producer: () => assert.fail('nothing is written'),
     payloads: new Payloads(() => assert.fail('no value has a schema')),
   };
-  const answer = makeApplication({
+  const respond = makeApplication({
     groups: [{ contentType: 'application/json', routes: routesOf(services) }],
-    mostBodyBytes: 1000,
+    maxBodyBytes: 1000,
     failed: (error) => assert.fail(String(error)),
   });
   return async (path: string, body?: object): Promise<Response> =>
-    answer(
+    respond(
       new Request(`http://localhost${path}`, body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
     );
 }
@@ -372,8 +372,8 @@ test('a read of a consumer ends at the limit of bytes, and at that of records, w
   );
   await using client = await connect({ bootstrap: broker.address });
   for (const limits of [
-    { mostBytes: 150, mostRecords: 100 },
-    { mostBytes: 1000, mostRecords: 2 },
+    { maxBytes: 150, maxRecords: 100 },
+    { maxBytes: 1000, maxRecords: 2 },
   ]) {
     await using consumers = new Consumers();
     const own = askerOf(client, (services) => consumerRoutes(services, consumers, limits));
@@ -398,10 +398,10 @@ test('the lags of a group leave out topics that were deleted a moment ago', asyn
   // The group's offsets outlive a topic for a moment.
   const partitions = [{ partitionIndex: 0, committedOffset: 5n, committedLeaderEpoch: -1, metadata: '', errorCode: 0 }];
   const call: Client['call'] = async (key, request, options) => {
-    const answer = await client.call(key, request, options);
-    if (key !== apiKey.OffsetFetch) return answer;
-    const [group] = (answer as unknown as OffsetFetchResponse).groups;
-    return { ...answer, groups: [{ ...group!, topics: [...group!.topics, { name: 'deleted', partitions }] }] };
+    const response = await client.call(key, request, options);
+    if (key !== apiKey.OffsetFetch) return response;
+    const [group] = (response as unknown as OffsetFetchResponse).groups;
+    return { ...response, groups: [{ ...group!, topics: [...group!.topics, { name: 'deleted', partitions }] }] };
   };
   const late = new Proxy(client, { get: (_, name) => (name === 'call' ? call : client[name as 'admin']) });
   const own = askerOf(late, groupRoutes);

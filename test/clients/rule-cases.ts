@@ -34,7 +34,7 @@ const filters: Readonly<Record<string, object>> = {
   'a user': { ...anyAcl, principalFilter: 'User:*' },
   'a host': { ...anyAcl, hostFilter: '10.0.0.1' },
   'an operation': { ...anyAcl, operation: 8 },
-  refusals: { ...anyAcl, permissionType: 2 },
+  errors: { ...anyAcl, permissionType: 2 },
   'an unknown type': { ...anyAcl, resourceTypeFilter: 99 },
   'an unknown pattern': { ...anyAcl, patternTypeFilter: 0 },
   'an unknown operation': { ...anyAcl, operation: 99 },

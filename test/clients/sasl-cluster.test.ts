@@ -7,7 +7,7 @@ import { connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { startOauthProvider } from '../support/nodes/oauth-provider.ts';
-import { admin, jaas, ownLogIn, saslNode } from '../support/nodes/sasl-properties.ts';
+import { admin, jaas, ownAuthentication, saslNode } from '../support/nodes/sasl-properties.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const user = `SCRAM-SHA-256=[name=${admin.username},password=${admin.password}]`;
@@ -55,7 +55,10 @@ test('nodes of both programs log in with every mechanism, and continue after the
   ];
   process.env.JAVA_TOOL_OPTIONS = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${urls}`;
   const cluster = await TestCluster.start(members, t, ['--add-scram', user]);
-  await using client = await connect({ bootstrap: cluster.bootstrap(1), logIn: ownLogIn('SCRAM-SHA-256') });
+  await using client = await connect({
+    bootstrap: cluster.bootstrap(1),
+    authenticate: ownAuthentication('SCRAM-SHA-256'),
+  });
   await client.admin.createTopic({ name: 'shared', partitions: 3, replicationFactor: 3 });
   const areInSync = async (): Promise<true | undefined> => {
     const { topics } = await client.call(apiKey.Metadata, { topics: [{ name: 'shared', topicId: zeroUuid }] });
@@ -72,7 +75,7 @@ test('nodes of both programs log in with every mechanism, and continue after the
   await using producer = client.producer({ acks: 'all' });
   for (let partition = 0; partition < 3; partition++) await producer.send({ topic: 'shared', partition, value: 'x' });
   await eventually(areInSync, 'all replicas are still in sync');
-  const logIns = [...events(1, 'has logged in'), ...events(2, 'has logged in')].join();
-  for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'OAUTHBEARER']) assert.match(logIns, new RegExp(`"${mechanism}"`));
+  const logins = [...events(1, 'has logged in'), ...events(2, 'has logged in')].join();
+  for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'OAUTHBEARER']) assert.match(logins, new RegExp(`"${mechanism}"`));
   for (const id of [1, 2]) assert.doesNotMatch(cluster.node(id).running.output(), /could not log in|session is over/);
 });

@@ -9,7 +9,7 @@ import { Admin as PlatformaticAdmin } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type AskBroker, logIn as logInOver } from '#engine/security/sasl/log-in.ts';
+import { type AskBroker, authenticate as authenticateOver } from '#engine/security/sasl/log-in.ts';
 import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
 import { connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -23,7 +23,7 @@ import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { type OauthProvider, startOauthProvider } from '../support/nodes/oauth-provider.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { runScript } from '../support/nodes/run-script.ts';
-import { admin, jaas, ownLogIn, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
+import { admin, jaas, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
 import { patienceMs, until } from '../support/nodes/until.ts';
@@ -56,9 +56,9 @@ class OldClient {
       return this.received.length >= 4 && this.received.length >= 4 + this.received.readInt32BE(0);
     });
     const end = 4 + this.received.readInt32BE(0);
-    const answer = this.received.subarray(4, end);
+    const response = this.received.subarray(4, end);
     this.received = this.received.subarray(end);
-    return answer;
+    return response;
   }
 
   close(): void {
@@ -276,8 +276,8 @@ suite('SASL', () => {
     const change = `listener.name.plaintext.plain.sasl.jaas.config=[${jaas('PLAIN', users)}]`;
     const changed = await configs('--alter', '--add-config', change);
     assert.equal(changed.code, 0, changed.stderr);
-    const logIn = ownLogIn('PLAIN', { username: 'new', password: 'new-secret' });
-    await using client = await connect({ bootstrap: node.bootstrap, logIn });
+    const login = ownAuthentication('PLAIN', { username: 'new', password: 'new-secret' });
+    await using client = await connect({ bootstrap: node.bootstrap, authenticate: login });
     assert.deepEqual(await client.admin.nodes(), [1]);
     const told = (await configs('--describe', '--all')).stdout;
     assert.match(told, /plaintext.plain.sasl.jaas.config=null sensitive=true/);
@@ -353,9 +353,15 @@ suite('SASL', () => {
   });
 
   test("a wrong password is refused late, with Apache Kafka's message", async () => {
-    const wrong = connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN', { ...admin, password: 'guess' }) });
+    const wrong = connect({
+      bootstrap: node.bootstrap,
+      authenticate: ownAuthentication('PLAIN', { ...admin, password: 'guess' }),
+    });
     await assert.rejects(wrong, /SASL_AUTHENTICATION_FAILED: Authentication failed: Invalid username or password/);
-    const other = connect({ bootstrap: node.bootstrap, logIn: ownLogIn('SCRAM-SHA-256', { ...admin, username: 'x' }) });
+    const other = connect({
+      bootstrap: node.bootstrap,
+      authenticate: ownAuthentication('SCRAM-SHA-256', { ...admin, username: 'x' }),
+    });
     await assert.rejects(other, /invalid credentials with SASL mechanism SCRAM-SHA-256/);
     const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
     assert.match(metrics, /^millrace_authentications_total\{result="accepted"\} [1-9]/m);
@@ -388,27 +394,27 @@ suite('SASL', () => {
   });
 
   test('a session that is not renewed ends; another user cannot renew it', async () => {
-    const logIn = async (clients: SaslClients): Promise<TestConnection> => {
+    const login = async (clients: SaslClients): Promise<TestConnection> => {
       const client = await TestConnection.connect(node.port);
       const ask: AskBroker = (key, version, body) => client.exchange(key, version, body);
-      assert((await logInOver(ask, await clients())) <= shortSessionMs);
+      assert((await authenticateOver(ask, await clients())) <= shortSessionMs);
       return client;
     };
-    const bob = ownLogIn('SCRAM-SHA-512', { username: 'bob', password: 'bob-secret' });
-    const client = await logIn(bob);
+    const bob = ownAuthentication('SCRAM-SHA-512', { username: 'bob', password: 'bob-secret' });
+    const client = await login(bob);
     const ask: AskBroker = (key, version, body) => client.exchange(key, version, body);
     // The token of a client may be about to expire, so the first renewal can follow at once.
-    assert((await logInOver(ask, await bob())) <= shortSessionMs);
+    assert((await authenticateOver(ask, await bob())) <= shortSessionMs);
     await until(() =>
       client.call(apiKey.Metadata, 12, { topics: [] }).then(
         () => false,
         (error: unknown) => wasClosed(error),
       ),
     );
-    const other = await logIn(bob);
+    const other = await login(bob);
     const askOther: AskBroker = (key, version, body) => other.exchange(key, version, body);
     await until(async () => {
-      const error = await logInOver(askOther, await ownLogIn('PLAIN')()).catch((cause: Error) => cause);
+      const error = await authenticateOver(askOther, await ownAuthentication('PLAIN')()).catch((cause: Error) => cause);
       return error instanceof Error && /is not supported for re-authentication/.test(error.message);
     });
   });

@@ -62,12 +62,12 @@ async function register(subject: string, field: string): Promise<number> {
 }
 
 async function registerAny(subject: string, request: object): Promise<number> {
-  const answer = await fetch(`http://127.0.0.1:${port}/subjects/${subject}/versions`, {
+  const response = await fetch(`http://127.0.0.1:${port}/subjects/${subject}/versions`, {
     method: 'POST',
     body: JSON.stringify(request),
   });
-  const body = (await answer.json()) as { id: number };
-  assert.equal(answer.status, 200, JSON.stringify(body));
+  const body = (await response.json()) as { id: number };
+  assert.equal(response.status, 200, JSON.stringify(body));
   return body.id;
 }
 
@@ -81,7 +81,7 @@ async function produce(value: Uint8Array | string | null, settings: ProducerSett
   }
 }
 
-const refusalOf = (id: number) => new RegExp(`subject orders-value has no schema with id ${id}`);
+const errorOf = (id: number) => new RegExp(`subject orders-value has no schema with id ${id}`);
 
 test('a record is taken as soon as its schema is registered, the first of the cluster too', async () => {
   ids.orders = await register('orders-value', 'a');
@@ -93,8 +93,8 @@ test('a record is taken as soon as its schema is registered, the first of the cl
 
 test('unknown ids, schemas of other subjects and plain values are refused', async () => {
   ids.others = await register('others-value', 'c');
-  await assert.rejects(produce(withSchema(9999)), refusalOf(9999));
-  await assert.rejects(produce(withSchema(ids.others)), refusalOf(ids.others));
+  await assert.rejects(produce(withSchema(9999)), errorOf(9999));
+  await assert.rejects(produce(withSchema(ids.others)), errorOf(ids.others));
   await assert.rejects(produce('{"a": "b"}'), /does not begin with the id of a schema of subject orders-value/);
   const producer = client.producer({});
   await producer.send({ topic: 'plain', value: '{"a": "b"}' });
@@ -107,18 +107,18 @@ test('compressed batches are looked through, small and large ones', async () => 
     const text = Buffer.alloc(size, 'some text. ');
     for (const compression of ['gzip', 'zstd'] as const) {
       await produce(withSchema(ids.orders!, text), { compression });
-      await assert.rejects(produce(withSchema(ids.others!, text), { compression }), refusalOf(ids.others!));
+      await assert.rejects(produce(withSchema(ids.others!, text), { compression }), errorOf(ids.others!));
     }
   }
 });
 
 /** Records for a topic that compares values with their schemas, and the broker's answer for each. */
-async function answersOf(values: readonly (Uint8Array | null)[], settings: ProducerSettings = {}): Promise<string[]> {
+async function responsesOf(values: readonly (Uint8Array | null)[], settings: ProducerSettings = {}): Promise<string[]> {
   const producer = client.producer(settings);
-  const answers: string[] = [];
+  const responses: string[] = [];
   for (const value of values) {
     const sent = producer.send({ topic: 'fitting', value });
-    answers.push(
+    responses.push(
       await sent.then(
         ({ offset }) => `offset ${offset}`,
         (error: Error) => error.message,
@@ -126,7 +126,7 @@ async function answersOf(values: readonly (Uint8Array | null)[], settings: Produ
     );
   }
   await producer.close();
-  return answers;
+  return responses;
 }
 
 test('a topic can also take only values that fit their schema', async () => {
@@ -140,15 +140,15 @@ test('a topic can also take only values that fit their schema', async () => {
   }).then((id) => (ids.fitting = id));
   const [good, bad] = [5, 'five'].map((total) => withSchema(ids.fitting!, JSON.stringify({ total })));
   const misfit = `its value does not fit the schema with id ${ids.fitting} of subject fitting-value: /total must be number`;
-  const [first, refused, ...rest] = await answersOf([good!, bad!, null, good!], { isIdempotent: true });
+  const [first, refused, ...rest] = await responsesOf([good!, bad!, null, good!], { isIdempotent: true });
   assert.match(refused!, new RegExp(`INVALID_RECORD.*record 0: ${misfit}`));
   assert.deepEqual([first, ...rest], ['offset 0', 'offset 1', 'offset 2']);
-  assert.match((await answersOf([bad!], { compression: 'zstd' }))[0]!, new RegExp(misfit));
+  assert.match((await responsesOf([bad!], { compression: 'zstd' }))[0]!, new RegExp(misfit));
 });
 
 test('a header may name the schema, and the console decodes the value by it', async () => {
-  const answer = await fetch(`http://127.0.0.1:${port}/subjects/fitting-value/versions/1`);
-  const { guid } = (await answer.json()) as { guid: string };
+  const response = await fetch(`http://127.0.0.1:${port}/subjects/fitting-value/versions/1`);
+  const { guid } = (await response.json()) as { guid: string };
   const value = Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex');
   const producer = client.producer({});
   const record = { topic: 'fitting', headers: [{ key: '__value_schema_id', value }] };
@@ -165,11 +165,11 @@ test('a header may name the schema, and the console decodes the value by it', as
 });
 
 test('a schema that is deleted from its subject is refused', async () => {
-  const answer = await fetch(`http://127.0.0.1:${port}/subjects/orders-value/versions/1`, { method: 'DELETE' });
-  assert.equal(answer.status, 200);
+  const response = await fetch(`http://127.0.0.1:${port}/subjects/orders-value/versions/1`, { method: 'DELETE' });
+  assert.equal(response.status, 200);
   await until(async () => {
     const error = await produce(withSchema(ids.orders!)).catch((error: Error) => error);
-    return error !== undefined && refusalOf(ids.orders!).test(error.message);
+    return error !== undefined && errorOf(ids.orders!).test(error.message);
   });
   await produce(withSchema(ids.newer!));
 });
@@ -182,7 +182,7 @@ test('after a restart the node knows them again, and those of its own registry',
   await node.restart();
   client = await connect({ bootstrap: node.bootstrap });
   await produce(withSchema(ids.newer!));
-  await assert.rejects(produce(withSchema(ids.others!)), refusalOf(ids.others!));
+  await assert.rejects(produce(withSchema(ids.others!)), errorOf(ids.others!));
   await until(() => node.output().includes('console, schema registry and REST proxy on'));
   await produce(withSchema(await register('orders-value', 'd')));
   await node.stop();

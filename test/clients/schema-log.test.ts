@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/commands/gateway-status.ts';
 import { type Client, connect } from '../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { SchemaIds } from '../../engine/base/schema-ids.ts';
@@ -70,17 +70,17 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
 }
 
 test('a schema that is written after a lost answer is there', async () => {
-  let losesAnswers = false;
+  let losesResponses = false;
   const call: Client['call'] = async (key, request, options) => {
-    const answer = await client.call(key, request, options);
-    if (key === apiKey.Produce && losesAnswers) throw new NoAnswer('timeout', 'lost');
-    return answer;
+    const response = await client.call(key, request, options);
+    if (key === apiKey.Produce && losesResponses) throw new NoResponse('timeout', 'lost');
+    return response;
   };
   await using one = open('lost', { call });
   await one.register('first');
-  losesAnswers = true;
+  losesResponses = true;
   await assert.rejects(one.register('second'), /lost/);
-  losesAnswers = false;
+  losesResponses = false;
   assert.equal((await one.register('third')).id, 3);
   await using other = open('lost');
   await other.log.ready();
@@ -155,9 +155,9 @@ const warningsOf = async (name: string) => (await registryWarnings(client, name)
 test('a topic that can expire is refused until it cannot, also by a registry that already runs', async () => {
   await client.admin.createTopic({ name: 'expiring', partitions: 1 });
   await using one = open('expiring');
-  const refusal = { code: 50001, message: /can expire \(cleanup.policy=delete, retention.ms=\d+\)/ };
-  await assert.rejects(one.log.ready(), refusal);
-  assert.match(await warningsOf('expiring'), refusal.message);
+  const error = { code: 50001, message: /can expire \(cleanup.policy=delete, retention.ms=\d+\)/ };
+  await assert.rejects(one.log.ready(), error);
+  assert.match(await warningsOf('expiring'), error.message);
   await setConfig('expiring', 'retention.ms', '-1');
   assert.equal((await one.register('first')).id, 1);
   assert.equal(await warningsOf('expiring'), '');

@@ -36,9 +36,9 @@ after(async () => {
 async function ask(method: string, path: string, body?: unknown, at = 0): Promise<[number, unknown]> {
   const headers = { 'Content-Type': 'application/vnd.schemaregistry.v1+json' };
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers };
-  const answer = await fetch(`http://127.0.0.1:${gateways[at]!.ports[0]}${path}`, { method, ...sent });
-  assert.equal(answer.headers.get('content-type'), 'application/vnd.schemaregistry.v1+json');
-  return [answer.status, await answer.json()];
+  const response = await fetch(`http://127.0.0.1:${gateways[at]!.ports[0]}${path}`, { method, ...sent });
+  assert.equal(response.headers.get('content-type'), 'application/vnd.schemaregistry.v1+json');
+  return [response.status, await response.json()];
 }
 
 const record = (...fields: string[]) =>
@@ -55,8 +55,8 @@ test('an empty registry answers without creating its topic', async () => {
   assert.deepEqual(await ask('GET', '/schemas/types'), [200, ['AVRO', 'JSON', 'PROTOBUF']]);
   assert.deepEqual(await ask('GET', '/config'), [200, { compatibilityLevel: 'BACKWARD' }]);
   assert.deepEqual(await ask('GET', '/mode'), [200, { mode: 'READWRITE' }]);
-  const [status, refusal] = await ask('GET', '/subjects/none/versions');
-  assert.deepEqual([status, refusal], [404, { error_code: 40401, message: "Subject 'none' not found." }]);
+  const [status, error] = await ask('GET', '/subjects/none/versions');
+  assert.deepEqual([status, error], [404, { error_code: 40401, message: "Subject 'none' not found." }]);
 });
 
 test('schemas get ids and versions, and keep them in another registry of the cluster', async () => {
@@ -79,22 +79,22 @@ test('schemas get ids and versions, and keep them in another registry of the clu
 
 test('registries that write at the same time give each schema an id of its own', async () => {
   const count = 20;
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: count }, (_, index) =>
       ask('POST', `/subjects/race-${index}/versions`, { schema: record(`f${index}`) }, index % 2),
     ),
   );
-  for (const [status, answer] of answers) assert.equal(status, 200, JSON.stringify(answer));
-  const ids = new Set(answers.map(([, answer]) => (answer as { id: number }).id));
+  for (const [status, response] of responses) assert.equal(status, 200, JSON.stringify(response));
+  const ids = new Set(responses.map(([, response]) => (response as { id: number }).id));
   assert.equal(ids.size, count);
   const [, [one]] = (await ask('GET', '/schemas/ids/3/versions', undefined, 1)) as [number, { subject: string }[]];
   assert.match(one!.subject, /^race-/);
 });
 
 test('a schema that old readers cannot follow is refused with the reason', async () => {
-  const [status, refusal] = await ask('POST', '/subjects/orders-value/versions', { schema: needy });
+  const [status, error] = await ask('POST', '/subjects/orders-value/versions', { schema: needy });
   assert.equal(status, 409);
-  assert.match((refusal as { message: string }).message, /READER_FIELD_MISSING_DEFAULT_VALUE.*field new/);
+  assert.match((error as { message: string }).message, /READER_FIELD_MISSING_DEFAULT_VALUE.*field new/);
   const check = '/compatibility/subjects/orders-value/versions/latest';
   assert.deepEqual(await ask('POST', check, { schema: needy }), [200, { is_compatible: false }]);
   assert.deepEqual(await ask('POST', check, { schema: record('b') }), [200, { is_compatible: true }]);
@@ -114,9 +114,9 @@ test('rules stay with a subject whose producers register the schema alone', asyn
   assert.deepEqual([version, metadata, kept], [2, { properties: { owner: 'hr' } }, ruleSet]);
   const [, third] = await ask('POST', versions, { ruleSet: {} });
   assert.equal((third as { schema: string }).schema, record('ssn', 'name'));
-  const [status, refusal] = await ask('PUT', '/config/people-value', { defaultRuleSet: [] });
+  const [status, error] = await ask('PUT', '/config/people-value', { defaultRuleSet: [] });
   const message = 'defaultRuleSet must be an object, not []';
-  assert.deepEqual([status, refusal], [400, { error_code: 400, message }]);
+  assert.deepEqual([status, error], [400, { error_code: 400, message }]);
 });
 
 test('a subject is deleted softly, then for good', async () => {
@@ -161,9 +161,9 @@ test('requests from pages of other sites are refused', async () => {
 
 /** As a proxy asks that keeps the name which its client used. */
 async function statusFor(url: string, host: string): Promise<number | undefined> {
-  const [answer] = (await once(get(url, { headers: { host } }), 'response')) as [IncomingMessage];
-  answer.resume();
-  return answer.statusCode;
+  const [response] = (await once(get(url, { headers: { host } }), 'response')) as [IncomingMessage];
+  response.resume();
+  return response.statusCode;
 }
 
 test('`millrace gateway` serves the schemas of any cluster, also while it checks a long one, and can end then', async () => {
@@ -181,8 +181,8 @@ test('`millrace gateway` serves the schemas of any cluster, also while it checks
   child.stderr.on('data', (chunk) => output.push(String(chunk)));
   const [line] = (await once(createInterface({ input: child.stdout }), 'line')) as [string];
   const [, address] = /on (http:\S+)$/.exec(line) ?? [];
-  const answer = await fetch(`${address}/subjects/orders-value/versions`);
-  assert.deepEqual(await answer.json(), [1, 2]);
+  const response = await fetch(`${address}/subjects/orders-value/versions`);
+  assert.deepEqual(await response.json(), [1, 2]);
   assert.equal(await statusFor(`${address}/subjects`, 'schemas.example.com'), 200);
   assert.equal(await statusFor(`${address}/subjects`, 'other.example.com'), 421);
   // The shortest text loses its place, and each of the others must be asked whether it can give way to it.

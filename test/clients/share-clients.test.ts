@@ -17,8 +17,16 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const clients = join(import.meta.dirname, '../support/clients');
-const courses = ['accept', 'accept', 'release accept', 'reject', 'release release release', 'release reject', 'accept'];
-const jobs = Array.from({ length: 700 }, (_, number) => `${number} ${courses[number % courses.length]}`);
+const scenarios = [
+  'accept',
+  'accept',
+  'release accept',
+  'reject',
+  'release release release',
+  'release reject',
+  'accept',
+];
+const jobs = Array.from({ length: 700 }, (_, number) => `${number} ${scenarios[number % scenarios.length]}`);
 const deliveries = jobs.flatMap((job) => Array.from(job.split(' ').slice(1), (_, index) => `${job} ${index + 1}`));
 
 /** Three nodes lead the partitions, so the client has three sessions. */

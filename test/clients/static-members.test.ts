@@ -24,11 +24,11 @@ const isEarly: ReadonlySet<number> = new Set([
   errorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ]);
 
-function answerOf<T extends { errorCode: number }>(port: number, key: number, version: number, message: object) {
+function responseOf<T extends { errorCode: number }>(port: number, key: number, version: number, message: object) {
   return eventually(async () => {
     await callOnce(port, apiKey.FindCoordinator, 3, { key: member.groupId });
-    const answer = await callOnce<T>(port, key, version, { ...member, ...message });
-    return isEarly.has(answer.errorCode) ? undefined : answer;
+    const response = await callOnce<T>(port, key, version, { ...member, ...message });
+    return isEarly.has(response.errorCode) ? undefined : response;
   }, `an answer of the coordinator to API ${key}`);
 }
 
@@ -40,17 +40,17 @@ const expected = {
 async function joinAsConsumer(port: number, memberId: string): Promise<string | null> {
   const identity = { groupId: 'consumers', instanceId: 'one', memberId, memberEpoch: 0 };
   const message = { ...identity, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['t'], topicPartitions: [] };
-  return errorName((await answerOf(port, apiKey.ConsumerGroupHeartbeat, 1, message)).errorCode);
+  return errorName((await responseOf(port, apiKey.ConsumerGroupHeartbeat, 1, message)).errorCode);
 }
 
 function join(port: number, memberId = ''): Promise<JoinGroupResponse> {
   const message = joining(member.groupId, { memberId, sessionTimeoutMs: 300_000 });
-  return answerOf<JoinGroupResponse>(port, apiKey.JoinGroup, 9, message);
+  return responseOf<JoinGroupResponse>(port, apiKey.JoinGroup, 9, message);
 }
 
 async function sync(port: number, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   const assignments = [{ memberId, assignment: bytes('all') }];
-  assert.equal((await answerOf(port, apiKey.SyncGroup, 3, { memberId, generationId, assignments })).errorCode, 0);
+  assert.equal((await responseOf(port, apiKey.SyncGroup, 3, { memberId, generationId, assignments })).errorCode, 0);
 }
 
 for (const program of ['millrace', 'apache'] as const) {
@@ -67,7 +67,7 @@ for (const program of ['millrace', 'apache'] as const) {
     });
 
     await t.test('the coordinator restarts between JoinGroup and SyncGroup', async () => {
-      const refusalOf = async ({ memberId }: JoinGroupResponse) => errorName((await join(port, memberId)).errorCode);
+      const errorOf = async ({ memberId }: JoinGroupResponse) => errorName((await join(port, memberId)).errorCode);
       const replaced = await join(port);
       await sync(port, replaced);
       const recorded = await join(port);
@@ -76,10 +76,10 @@ for (const program of ['millrace', 'apache'] as const) {
       const unrecorded = await join(port);
       await cluster.node(2).kill();
       await cluster.node(2).start();
-      assert.equal(await refusalOf(replaced), 'FENCED_INSTANCE_ID');
-      assert.equal(await refusalOf(unrecorded), expected[program].unrecorded);
+      assert.equal(await errorOf(replaced), 'FENCED_INSTANCE_ID');
+      assert.equal(await errorOf(unrecorded), expected[program].unrecorded);
       await sync(port, await join(port));
-      for (const earlier of [recorded, unrecorded]) assert.equal(await refusalOf(earlier), 'FENCED_INSTANCE_ID');
+      for (const earlier of [recorded, unrecorded]) assert.equal(await errorOf(earlier), 'FENCED_INSTANCE_ID');
     });
   });
 }

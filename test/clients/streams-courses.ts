@@ -53,7 +53,7 @@ export class Twins {
     return Promise.all(this.connections.map((each) => each.call(key, version, request) as Promise<T>));
   }
 
-  async same<T>(key: number, version: number, request: object, plain = (answer: T): unknown => answer): Promise<T> {
+  async same<T>(key: number, version: number, request: object, plain = (response: T): unknown => response): Promise<T> {
     const [theirs, ours] = await this.each<T>(key, version, request);
     this.said.push(`${key} ${json(request)}`);
     this.compare(plain(ours!), plain(theirs!));
@@ -91,21 +91,21 @@ export class Twins {
   describe(groupId: string): Promise<StreamsGroupDescribeResponse> {
     const request = { groupIds: [groupId], includeAuthorizedOperations: true, includeTopologyDescription: true };
     // Apache Kafka shows the partitions of internal topics only after a later record; `randomTopology` compares them.
-    return this.same<StreamsGroupDescribeResponse>(apiKey.StreamsGroupDescribe, 1, request, (answer) => {
-      const parts = answer.groups[0]!.topology?.subtopologies ?? [];
+    return this.same<StreamsGroupDescribeResponse>(apiKey.StreamsGroupDescribe, 1, request, (response) => {
+      const parts = response.groups[0]!.topology?.subtopologies ?? [];
       for (const topic of parts.flatMap((part) => part.stateChangelogTopics)) topic.partitions = 0;
-      return answer;
+      return response;
     });
   }
 
   /** Joins again and again, until neither misses topics that are being created. */
   async settle(request: Beat, missing: readonly number[]): Promise<StreamsGroupHeartbeatResponse[]> {
-    let answers: StreamsGroupHeartbeatResponse[] = [];
+    let responses: StreamsGroupHeartbeatResponse[] = [];
     await until(async () => {
-      answers = await this.each(apiKey.StreamsGroupHeartbeat, 1, request);
-      return answers.every(({ status }) => !status?.some((each) => missing.includes(each.statusCode)));
+      responses = await this.each(apiKey.StreamsGroupHeartbeat, 1, request);
+      return responses.every(({ status }) => !status?.some((each) => missing.includes(each.statusCode)));
     });
-    return answers;
+    return responses;
   }
 
   /** Gives groups their numbers of standby tasks, and creates the topics of all courses. */
@@ -133,7 +133,7 @@ function joining(groupId: string, subtopologies: readonly Init<Subtopology>[]): 
   return new StreamsThread({ groupId, memberId: 'a' }, { topology: { subtopologies }, processId: 'p' }).heartbeat();
 }
 
-export async function refusals(twins: Twins): Promise<void> {
+export async function errors(twins: Twins): Promise<void> {
   const join = joining('refusals', parts);
   const later = { groupId: 'refusals', memberId: 'a', memberEpoch: 2 };
   const none = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
@@ -225,7 +225,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
 const processes = { N: 'abcde', O: 'fghij', '@': 'klmno' };
 
 /** Members come, go, restart, miss answers and commit. */
-export class StreamsCourse {
+export class StreamsScenario {
   private readonly twins: Twins;
   private readonly random: SeededRandom;
   private readonly groupId: string;
@@ -281,9 +281,9 @@ export class StreamsCourse {
         clientTags: random.oneIn(4) ? [{ key: 'zone', value: 'z' }] : [],
       },
     );
-    const answer = await this.twins.beat(thread.heartbeat(), random.below(2));
-    if (answer.errorCode !== 0) return;
-    thread.hear(answer);
+    const response = await this.twins.beat(thread.heartbeat(), random.below(2));
+    if (response.errorCode !== 0) return;
+    thread.hear(response);
     this.threads.set(memberId, thread);
     this.used.add(memberId);
   }
@@ -309,9 +309,9 @@ export class StreamsCourse {
     const beat = { ...thread.heartbeat(), ...extra[random.below(24)] };
     // Only Apache Kafka refuses a static member that joins again under its own id (docs/reference/compatibility.md).
     if (beat.memberEpoch === 0 && thread.identity.instanceId !== null) return this.leave(thread);
-    const answer = await this.twins.beat(beat);
-    if (answer.errorCode === errorCode.FENCED_MEMBER_EPOCH) thread.loseAll();
-    else if (answer.errorCode === 0 && !random.oneIn(15)) thread.hear(answer);
+    const response = await this.twins.beat(beat);
+    if (response.errorCode === errorCode.FENCED_MEMBER_EPOCH) thread.loseAll();
+    else if (response.errorCode === 0 && !random.oneIn(15)) thread.hear(response);
   }
 
   private async useOffsets({ identity, epoch, tasks }: StreamsThread): Promise<void> {
@@ -328,7 +328,7 @@ export class StreamsCourse {
 }
 
 /** The bytes of the courses' records, in hexadecimal. Hashes of topic ids, and times, are left out. */
-export async function recordsOfCourses(connection: TestConnection): Promise<string[]> {
+export async function recordsOfScenarios(connection: TestConnection): Promise<string[]> {
   const records = await readKeyed(connection, '__consumer_offsets', 0, 0, 'hex');
   return records.flatMap(({ key, value }) => {
     const bytes = Buffer.from(key!, 'hex');

@@ -62,13 +62,13 @@ test('followers begin behind the tier, with Apache Kafka as their leader and as 
     await untilOnlyTiered(leader.wire, topic, 0, 5 * (count - 6));
     await until(async () => (await lookUp(leader.wire, topic, 0, -6)).offset === 5 * (count - 3));
   };
-  const answersOf = ({ wire }: NodeClient) =>
+  const responsesOf = ({ wire }: NodeClient) =>
     Promise.all([-2, -3, 0, startMs + 12, startMs + 125, startMs + 9000].map((at) => lookUp(wire, topic, 0, at)));
   /** `skips`: the new replica copies only what is not in the tier. */
   const handOver = async (from: number, to: number, skips: boolean): Promise<void> => {
     const [earlier, leader] = [clients[from - 1], clients[to - 1]];
     await fill(earlier);
-    const answers = await answersOf(earlier);
+    const responses = await responsesOf(earlier);
     const topics = [{ name: topic, partitions: [{ partitionIndex: 0, replicas: [to] }] }];
     await admin.wire.call(apiKey.AlterPartitionReassignments, 0, { timeoutMs: 100_000, topics });
     await until(async () => (await lookUp(leader.wire, topic, 0, -1)).offset === 5 * count, `${to} leads`);
@@ -78,7 +78,7 @@ test('followers begin behind the tier, with Apache Kafka as their leader and as 
       `local start of ${to}`,
     );
     await until(async () => (await lookUp(leader.wire, topic, 0, -5)).offset === 5 * (count - 3) - 1);
-    assert.deepEqual(await answersOf(leader), answers, `ListOffsets of ${to}`);
+    assert.deepEqual(await responsesOf(leader), responses, `ListOffsets of ${to}`);
     const batches = await Array.fromAsync(batchesBetween(leader.wire, topic, [0, 5 * count]));
     assert.deepEqual(
       batches.map((batch) => [batchBaseOffset(batch, 0), Buffer.from(batch.subarray(16))]),

@@ -120,8 +120,8 @@ test('a store that fails gives a retriable error, and is read when it is back', 
   const root = join(store, readdirSync(store)[0]);
   const folder = join(root, readdirSync(root).find((name) => name.startsWith('lost-'))!);
   renameSync(folder, `${folder}.away`);
-  const answer = await fetch(client.wire, 'lost', new Map([[0, 0]]), { maxWaitMs: 100_000 });
-  assert.equal(answer.responses[0].partitions[0].errorCode, errorCode.KAFKA_STORAGE_ERROR);
+  const response = await fetch(client.wire, 'lost', new Map([[0, 0]]), { maxWaitMs: 100_000 });
+  assert.equal(response.responses[0].partitions[0].errorCode, errorCode.KAFKA_STORAGE_ERROR);
   assert.equal((await lookUp(client.wire, 'lost', 0, 0)).errorCode, errorCode.KAFKA_STORAGE_ERROR);
   assert.deepEqual(await baseOffsets('lost', 45), [45]);
   await until(() => node.lines.some((line) => line.includes('tiered storage cannot be read')));

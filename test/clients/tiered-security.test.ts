@@ -23,9 +23,9 @@ const withPassword = {
 
 for (const keys of byLength([withPassword], [withPassword, withCertificate])) {
   test(`a single node tiers over TLS with a ${keys === withPassword ? 'password' : 'certificate'}`, async (t) => {
-    const [port, controllerPort, closedPort, logInPort] = await freePorts(4);
+    const [port, controllerPort, closedPort, loginPort] = await freePorts(4);
     const store = tempDirFor(t);
-    const listeners = `PLAINTEXT://127.0.0.1:${port},CLOSED://127.0.0.1:${closedPort},LOGIN://127.0.0.1:${logInPort}`;
+    const listeners = `PLAINTEXT://127.0.0.1:${port},CLOSED://127.0.0.1:${closedPort},LOGIN://127.0.0.1:${loginPort}`;
     const properties = {
       listeners: `${listeners},CONTROLLER://127.0.0.1:${controllerPort}`,
       'advertised.listeners': listeners,

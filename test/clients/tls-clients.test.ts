@@ -40,15 +40,15 @@ describe('a node whose listeners use TLS', () => {
   let open: string;
   let closed: string;
   /** On this listener, clients log in. */
-  let logIn: string;
+  let login: string;
 
   before(async () => {
     const ports = await freePorts(4);
-    const [openPort, closedPort, controllerPort, logInPort] = ports as [number, number, number, number];
-    logIn = `localhost:${logInPort}`;
+    const [openPort, closedPort, controllerPort, loginPort] = ports as [number, number, number, number];
+    login = `localhost:${loginPort}`;
     open = `localhost:${openPort}`;
     closed = `localhost:${closedPort}`;
-    const places = { OPEN: openPort, CLOSED: closedPort, LOGIN: logInPort };
+    const places = { OPEN: openPort, CLOSED: closedPort, LOGIN: loginPort };
     const listeners = Object.entries(places)
       .map(([name, port]) => `${name}://127.0.0.1:${port}`)
       .join(',');
@@ -116,14 +116,14 @@ describe('a node whose listeners use TLS', () => {
     const producer = kafka.producer({ allowAutoTopicCreation: true });
     await producer.connect();
     t.after(() => producer.disconnect());
-    const [answer] = await producer.send({ topic: 'js', messages: [{ value: 'one' }] });
-    assert.equal(answer?.baseOffset, '0');
+    const [response] = await producer.send({ topic: 'js', messages: [{ value: 'one' }] });
+    assert.equal(response?.baseOffset, '0');
   });
 
   it('serves clients that log in over TLS', async (t) => {
     const sasl = { mechanism: 'plain', username: 'bob', password: 'bob-secret' } as const;
     const ssl = { ca: [certificates.authority.certificate] };
-    const kafka = new Kafka({ brokers: [logIn], ssl, sasl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({ brokers: [login], ssl, sasl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
     const admin = kafka.admin();
     await admin.connect();
     t.after(() => admin.disconnect());
@@ -136,12 +136,12 @@ describe('a node whose listeners use TLS', () => {
     const file = clientFile('bob', undefined, properties);
     const examined = await runCommand(process.execPath, [
       join(bin, 'millrace.js'),
-      ...['doctor', logIn, '--command-config', file],
+      ...['doctor', login, '--command-config', file],
     ]);
     assert.equal(examined.code, 0, examined.stdout + examined.stderr);
     assert.match(examined.stdout, /over TLS/);
     if (requireApacheKafka(t)) {
-      const words = ['--bootstrap-server', logIn, '--command-config', file, '--list'];
+      const words = ['--bootstrap-server', login, '--command-config', file, '--list'];
       assert.match(await tools.output(tool.topics, words), /^log-in$/m);
     }
     if (!requireKcat(t)) return;
@@ -152,7 +152,7 @@ describe('a node whose listeners use TLS', () => {
       'sasl.password=bob-secret',
     ];
     const words = [...settings, `ssl.ca.location=${trustStore}`].flatMap((setting) => ['-X', setting]);
-    const produced = await runKcat(['-b', logIn, ...words, '-P', '-t', 'log-in'], { input: 'one\n' });
+    const produced = await runKcat(['-b', login, ...words, '-P', '-t', 'log-in'], { input: 'one\n' });
     assert.equal(produced.code, 0, produced.stderr);
   });
 

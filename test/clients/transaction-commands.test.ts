@@ -44,8 +44,8 @@ async function open(client: Client, transactionalId: string, topic: string): Pro
     v3AndBelowProducerEpoch: producerEpoch,
     v3AndBelowTopics: [{ name: topic, partitions: [0, 2] }],
   };
-  const answer = await client.call(apiKey.AddPartitionsToTxn, added, { coordinatorOf, newestVersion: 3 });
-  for (const { resultsByPartition } of answer.resultsByTopicV3AndBelow) {
+  const response = await client.call(apiKey.AddPartitionsToTxn, added, { coordinatorOf, newestVersion: 3 });
+  for (const { resultsByPartition } of response.resultsByTopicV3AndBelow) {
     for (const { partitionErrorCode } of resultsByPartition) refuseError(partitionErrorCode, transactionalId);
   }
   await write(client, transactionalId, topic, { producerId, producerEpoch });

@@ -10,11 +10,11 @@ import { lastEpoch } from '../support/samples/stored-epochs.ts';
 export const topic = 'orders';
 
 /** The courses of a transaction, with every answer. */
-export async function stories(client: Client): Promise<unknown[]> {
+export async function scenarios(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
-  const tell = <T>(answer: T): T => {
-    told.push(answer);
-    return answer;
+  const tell = <T>(response: T): T => {
+    told.push(response);
+    return response;
   };
   const plain = new RawProducer(client, 'plain', topic);
   const first = tell(await plain.init());
@@ -57,7 +57,7 @@ export async function stories(client: Client): Promise<unknown[]> {
 const lateClients = ['late: abort', 'late: init', 'late: write'] as const;
 
 /** What clients are told whose partition or offsets are not part of a transaction, or not yet. */
-export async function refusals(client: Client): Promise<unknown[]> {
+export async function errors(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
   const producer = new RawProducer(client, 'hasty batch', topic);
   const identity = await producer.init();
@@ -78,7 +78,7 @@ export async function refusals(client: Client): Promise<unknown[]> {
   return [...told, ended.errorCode, offsets.errorCode, described.transactionStates[0]!.errorCode];
 }
 
-export async function lateStories(client: Client): Promise<unknown[]> {
+export async function lateScenarios(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
   for (const id of lateClients) {
     const producer = new RawProducer(client, id, topic);
@@ -110,22 +110,22 @@ export async function lastEpochDifferences(client: Client): Promise<number[]> {
 /** Ids that are used at random, and their epochs before. Transactions of a hasty one time out at once. */
 const randomKinds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as const;
 
-const stepsPerCourse = 200;
+const stepsPerScenario = 200;
 
 /** An id passes its last epoch only once, so each course has ids of its own. */
-function idsOfCourses(courses: number): (readonly [string, number])[][] {
-  return Array.from({ length: courses }, (_, course) =>
-    Object.entries(randomKinds).map(([kind, epoch]) => [`${kind} ${course}`, epoch] as const),
+function idsOfScenarios(scenarios: number): (readonly [string, number])[][] {
+  return Array.from({ length: scenarios }, (_, scenario) =>
+    Object.entries(randomKinds).map(([kind, epoch]) => [`${kind} ${scenario}`, epoch] as const),
   );
 }
 
 /** The epochs that transactional ids have before the stories begin. */
-export function storedEpochs(courses: number): Readonly<Record<string, number>> {
+export function storedEpochs(scenarios: number): Readonly<Record<string, number>> {
   const nearTheEnd = [...lateClients, replacedClient].map((id) => [id, lastEpoch - 1]);
-  return Object.fromEntries([...idsOfCourses(courses).flat(), ...nearTheEnd]);
+  return Object.fromEntries([...idsOfScenarios(scenarios).flat(), ...nearTheEnd]);
 }
 
-interface Answer {
+interface Response {
   readonly errorCode: number;
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
@@ -167,8 +167,8 @@ class RandomClient {
     const known = this.identities.length;
     const back = random.below(3) > 0 ? 1 : 1 + random.below(Math.min(known, 4));
     const identity = this.identities[known - back];
-    const [what, answer] = identity === undefined ? await this.begin({}) : await this.continue(identity);
-    const told = this.told(answer);
+    const [what, response] = identity === undefined ? await this.begin({}) : await this.continue(identity);
+    const told = this.told(response);
     await until(async () => {
       this.recorded = await this.producer.describe();
       return !(this.isHasty ? /Ongoing|Prepare/ : /Prepare/).test(this.recorded.transactionState);
@@ -178,16 +178,16 @@ class RandomClient {
     return `${this.producer.transactionalId}: ${what}${by}: ${told}; now ${transactionState} in ${producerEpoch}`;
   }
 
-  private begin(identity: Partial<Identity>): Promise<readonly [string, Answer]> {
-    return this.producer.init(identity, this.isHasty ? 1 : 60_000).then((answer) => ['init', answer] as const);
+  private begin(identity: Partial<Identity>): Promise<readonly [string, Response]> {
+    return this.producer.init(identity, this.isHasty ? 1 : 60_000).then((response) => ['init', response] as const);
   }
 
-  private async continue(identity: Identity): Promise<readonly [string, Answer]> {
+  private async continue(identity: Identity): Promise<readonly [string, Response]> {
     const { producer, random } = this;
     const partitions = [random.below(3)];
     const isCommit = random.oneIn(2);
     const end = isCommit ? 'commit' : 'abort';
-    const codes = (found: readonly number[]): Answer => ({ errorCode: found[0]! });
+    const codes = (found: readonly number[]): Response => ({ errorCode: found[0]! });
     const step = pickWeighted(random, stepWeights);
     const isLast = this.recorded.producerEpoch === lastEpoch;
     const isOpen = this.recorded.transactionState === 'Ongoing';
@@ -227,7 +227,7 @@ class RandomClient {
     return this.keptEpochs.has(successor) && successor === this.name(this.identities.at(-1)!);
   }
 
-  private told({ errorCode, producerId = -1n, producerEpoch = -1 }: Answer): string {
+  private told({ errorCode, producerId = -1n, producerEpoch = -1 }: Response): string {
     if (errorCode !== 0 || producerId < 0n) return errorName(errorCode) ?? `${errorCode}`;
     const identity = { producerId, producerEpoch };
     this.identities.push(identity);
@@ -240,12 +240,12 @@ class RandomClient {
   }
 }
 
-export async function randomSteps(client: Client, seed: number, courses: number): Promise<string[]> {
+export async function randomSteps(client: Client, seed: number, scenarios: number): Promise<string[]> {
   const random = new SeededRandom(seed);
   const told: string[] = [];
-  for (const ids of idsOfCourses(courses)) {
+  for (const ids of idsOfScenarios(scenarios)) {
     const clients = ids.map(([id]) => new RandomClient(new RawProducer(client, id, topic), random));
-    for (let step = 0; step < stepsPerCourse; step++) told.push(await clients[random.below(clients.length)]!.step());
+    for (let step = 0; step < stepsPerScenario; step++) told.push(await clients[random.below(clients.length)]!.step());
   }
   return told;
 }

@@ -33,7 +33,7 @@ const singly = {
   'transaction.state.log.min.isr': '1',
 };
 
-interface Story {
+interface Scenario {
   readonly bootstrap: string;
   readonly replicationFactor: number;
   /** Called when a third and two thirds are copied, with the node that coordinates the transactions or the group. */
@@ -56,7 +56,7 @@ async function coordinatorOf(client: Client, keyType: number, key: string): Prom
   return coordinators[0]!.nodeId;
 }
 
-async function copyAndCheck({ bootstrap, replicationFactor, disturb }: Story): Promise<void> {
+async function copyAndCheck({ bootstrap, replicationFactor, disturb }: Scenario): Promise<void> {
   await using client = await connect({ bootstrap });
   await client.admin.createTopic({ name: source, partitions: 1, replicationFactor });
   await client.admin.createTopic({ name: target, partitions: 3, replicationFactor });

@@ -18,12 +18,12 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { storeEpochs } from '../support/samples/stored-epochs.ts';
 import {
+  errors,
   lastEpochDifferences,
-  lateStories,
+  lateScenarios,
   randomSteps,
-  refusals,
+  scenarios,
   storedEpochs,
-  stories,
   topic,
 } from './transaction-stories.ts';
 
@@ -79,10 +79,10 @@ test('the coordinator answers and records what that of Apache Kafka does', async
     [ours, theirs].map(async ({ bootstrap }) => {
       await using client = await connect({ bootstrap });
       return {
-        answers: await stories(client),
+        responses: await scenarios(client),
         records: await recordsOf(client),
-        refusals: await refusals(client),
-        late: await lateStories(client),
+        errors: await errors(client),
+        late: await lateScenarios(client),
         random: await randomSteps(client, seed, courses),
       };
     }),
@@ -190,12 +190,14 @@ test('a transaction that is open when the node is killed is aborted after its ti
   await using client = await connect({ bootstrap: node.bootstrap });
   const request = { transactionalIds: ['left'] };
   await until(async () => {
-    const answer = await client.call(apiKey.DescribeTransactions, request, { coordinatorOf: { transaction: 'left' } });
-    return answer.transactionStates[0]!.transactionState === 'CompleteAbort';
+    const response = await client.call(apiKey.DescribeTransactions, request, {
+      coordinatorOf: { transaction: 'left' },
+    });
+    return response.transactionStates[0]!.transactionState === 'CompleteAbort';
   }, 'it is aborted');
   const list = async (transactionalIdPattern: string) => {
-    const answer = await client.call(apiKey.ListTransactions, { transactionalIdPattern }, { node: 1 });
-    return [answer.errorCode, answer.transactionStates.map(({ transactionalId }) => transactionalId)];
+    const response = await client.call(apiKey.ListTransactions, { transactionalIdPattern }, { node: 1 });
+    return [response.errorCode, response.transactionStates.map(({ transactionalId }) => transactionalId)];
   };
   assert.deepEqual(await list('l.*t'), [0, ['left']]);
   assert.deepEqual(await list('lef'), [0, []]);

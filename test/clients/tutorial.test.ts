@@ -221,8 +221,8 @@ step('step 6: while a node is dead no other may restart; it comes back with its 
   await page.loseDisk(third);
   await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
   await allInformed();
-  const refusal = await millrace.run(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
-  assert.match(refusal, /Gave up .* can stop: too few other replicas are in sync/);
+  const error = await millrace.run(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
+  assert.match(error, /Gave up .* can stop: too few other replicas are in sync/);
   await writer.goesOn(12);
   assert.match(await page.next(), /Taking the vote from[\s\S]*Giving node \d+ a vote[\s\S]*is back/);
   assert.deepEqual(await voters(), votersOnDisks(three));

@@ -45,8 +45,8 @@ function idsAt(port: number, keyType: number): Promise<string[]> {
 
 function succeeding<T extends { errorCode: number }>(port: number, key: number, version: number, message: object) {
   return eventually(async () => {
-    const answer = await callOnce<T>(port, key, version, message);
-    return answer.errorCode === 0 ? answer : undefined;
+    const response = await callOnce<T>(port, key, version, message);
+    return response.errorCode === 0 ? response : undefined;
   }, `an answer of API ${key} without an error`);
 }
 
@@ -80,8 +80,8 @@ async function additionOf(port: number, transactionalId: string): Promise<Reques
     v3AndBelowTopics: [{ name: 't', partitions: [0] }],
   };
   return async (to) => {
-    const answer = await callOnce<AddPartitionsToTxnResponse>(to, apiKey.AddPartitionsToTxn, 3, message);
-    return answer.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode;
+    const response = await callOnce<AddPartitionsToTxnResponse>(to, apiKey.AddPartitionsToTxn, 3, message);
+    return response.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode;
   };
 }
 
@@ -106,7 +106,7 @@ function grownFrom(before: bigint, port: number, topic: string): Promise<bigint>
   }, `a record in ${topic}`);
 }
 
-function answerOnceLoaded(request: Request, port: number): Promise<string> {
+function respondOnceLoaded(request: Request, port: number): Promise<string> {
   return eventually(async () => {
     const code = await request(port);
     const isEarly = code === errorCode.NOT_COORDINATOR || code === errorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -136,18 +136,18 @@ for (const program of ['millrace', 'apache'] as const) {
     ] as const;
 
     kill(cluster.node(follower).pid, 'SIGSTOP');
-    const unanswered: Promise<unknown>[] = [];
+    const pending: Promise<unknown>[] = [];
     for (const [topic, request] of requests) {
       const before = await sizeOf(port, topic);
-      unanswered.push(Promise.allSettled([request(port)]));
+      pending.push(Promise.allSettled([request(port)]));
       const size = await grownFrom(before, port, topic);
       await grownFrom(size - 1n, portAfter, topic);
     }
-    await Promise.all([cluster.node(coordinator).kill(), cluster.node(follower).kill(), ...unanswered]);
+    await Promise.all([cluster.node(coordinator).kill(), cluster.node(follower).kill(), ...pending]);
 
-    const answers: string[] = [];
-    for (const [, request] of requests) answers.push(await answerOnceLoaded(request, portAfter));
-    assert.deepEqual(answers, expected[program]);
+    const responses: string[] = [];
+    for (const [, request] of requests) responses.push(await respondOnceLoaded(request, portAfter));
+    assert.deepEqual(responses, expected[program]);
     assert.equal(await unknownEnds(portAfter), 1);
     await cluster.node(follower).start();
     for (const [, request] of requests) {

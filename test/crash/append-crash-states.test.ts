@@ -117,18 +117,18 @@ async function checkRecords(log: PartitionLog, state: CrashState<Mark>, appended
   assert.ok(log.logStartOffset === 0 || durableEnd === 0, `log starts at ${log.logStartOffset}`);
   let index = appended.findIndex((batch) => batch.baseOffset === log.logStartOffset);
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    const answer = await readFrom(log, offset);
-    assert.ok(answer !== 'out-of-range' && answer.nextOffset > offset, `nothing at ${offset}`);
-    for (let at = 0; at < answer.bytes.length; ) {
-      const size = batchSizeBytes(answer.bytes, at);
+    const response = await readFrom(log, offset);
+    assert.ok(response !== 'out-of-range' && response.nextOffset > offset, `nothing at ${offset}`);
+    for (let at = 0; at < response.bytes.length; ) {
+      const size = batchSizeBytes(response.bytes, at);
       assert.ok(
-        Buffer.from(appended[index]!.bytes).equals(answer.bytes.subarray(at, at + size)),
+        Buffer.from(appended[index]!.bytes).equals(response.bytes.subarray(at, at + size)),
         `not what was at ${offset}`,
       );
       offset = appended[index++]!.endOffset;
       at += size;
     }
-    assert.equal(answer.nextOffset, offset);
+    assert.equal(response.nextOffset, offset);
   }
 }
 
@@ -138,10 +138,10 @@ async function checkIndexes(log: PartitionLog, appended: readonly Appended[]): P
     if (batch.endOffset > log.logEndOffset) return;
     if (batch.baseOffset < log.logStartOffset) continue;
     for (const offset of new Set([batch.baseOffset, batch.endOffset - 1])) {
-      const answer = await readFrom(log, offset, 64);
-      assert.ok(answer !== 'out-of-range');
-      assert.equal(batchBaseOffset(answer.bytes, 0), batch.baseOffset, `offset ${offset}`);
-      assert.equal(answer.nextOffset, batch.endOffset);
+      const response = await readFrom(log, offset, 64);
+      assert.ok(response !== 'out-of-range');
+      assert.equal(batchBaseOffset(response.bytes, 0), batch.baseOffset, `offset ${offset}`);
+      assert.equal(response.nextOffset, batch.endOffset);
       assert.equal(log.epochForOffset(offset), batch.epoch, `epoch of ${offset}`);
     }
   }
@@ -179,9 +179,9 @@ async function checkAppend(log: PartitionLog): Promise<void> {
   const bytes = testBatch({ baseOffset, partitionLeaderEpoch: 1000 });
   log.stage(bytes, 0, bytes.length);
   await completed((done) => log.submit(done));
-  const answer = await readFrom(log, baseOffset, 64);
-  assert.ok(answer !== 'out-of-range');
-  assert.ok(Buffer.from(bytes).equals(answer.bytes));
+  const response = await readFrom(log, baseOffset, 64);
+  assert.ok(response !== 'out-of-range');
+  assert.ok(Buffer.from(bytes).equals(response.bytes));
 }
 
 it('recovers from every state that a power cut leaves', async (t) => {

@@ -15,8 +15,8 @@ const topic = 't';
 
 async function leaders({ port }: Place): Promise<number[]> {
   const request = { topics: [{ name: topic }], responsePartitionLimit: 100, cursor: null };
-  const answer = await callOnce<DescribeTopicPartitionsResponse>(port, apiKey.DescribeTopicPartitions, 0, request);
-  return answer.topics[0]?.partitions.map(({ leaderId }) => leaderId) ?? [];
+  const response = await callOnce<DescribeTopicPartitionsResponse>(port, apiKey.DescribeTopicPartitions, 0, request);
+  return response.topics[0]?.partitions.map(({ leaderId }) => leaderId) ?? [];
 }
 
 const nodes = await startQuorum({ after }, 3, longSessions);

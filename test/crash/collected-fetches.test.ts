@@ -32,10 +32,10 @@ function keptShare(output: string): number {
     const known = heaps.get(heap!) ?? [];
     heaps.set(heap!, [...known, { before: Number(before), after: Number(after) }]);
   }
-  const [most = []] = [...heaps.values()].sort((a, b) => b.length - a.length);
-  assert.ok(most.length > 5, output);
+  const [max = []] = [...heaps.values()].sort((a, b) => b.length - a.length);
+  assert.ok(max.length > 5, output);
   // The first ones meet what a start leaves.
-  const last = most.slice(-4);
+  const last = max.slice(-4);
   const allocated = last.slice(1).reduce((sum, { before }, index) => sum + before - last[index]!.after, 0);
   const kept = last.slice(1).reduce((sum, { after }, index) => sum + Math.max(0, after - last[index]!.after), 0);
   return kept / allocated;

@@ -56,9 +56,9 @@ function checkNewest(records: readonly ModelRecord[], { newest, aborted }: Expec
 
 async function checkReads(log: PartitionLog, batches: readonly Uint8Array[]): Promise<void> {
   for (const [index, batch] of batches.entries()) {
-    const answer = await readFrom(log, batchLastOffset(batches[index - 1] ?? batch, 0) + (index > 0 ? 1 : 0), 64);
-    assert.ok(answer !== 'out-of-range');
-    assert.equal(batchBaseOffset(answer.bytes, 0), batchBaseOffset(batch, 0));
+    const response = await readFrom(log, batchLastOffset(batches[index - 1] ?? batch, 0) + (index > 0 ? 1 : 0), 64);
+    assert.ok(response !== 'out-of-range');
+    assert.equal(batchBaseOffset(response.bytes, 0), batchBaseOffset(batch, 0));
   }
 }
 

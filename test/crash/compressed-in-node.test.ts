@@ -123,9 +123,9 @@ test('LogAppendTime is written into large compressed batches too', async (t) => 
     bytes.set(plain.subarray(batchLayout.lastOffsetDelta, batchHeaderBytes), batchLayout.lastOffsetDelta);
   });
   const startMs = BigInt(Date.now());
-  const answer = await client.produce('stamped', 0, whole);
-  assert.equal(answer.errorCode, 0);
-  assert.ok(answer.logAppendTimeMs >= startMs);
+  const response = await client.produce('stamped', 0, whole);
+  assert.equal(response.errorCode, 0);
+  assert.ok(response.logAppendTimeMs >= startMs);
   assert.equal((await client.read('stamped')).length, 4000);
 });
 

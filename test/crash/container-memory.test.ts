@@ -48,8 +48,8 @@ async function beginProducing(port: number): Promise<Socket> {
 
 test('a node in a container of 300 MB stays below that with 300 slow producers', async (t) => {
   const [program, ...args] = limited;
-  const question = 'process.stdout.write(String(process.constrainedMemory()))';
-  const tried = await runCommand(program, [...args, process.execPath, '-e', question]).catch(() => null);
+  const request = 'process.stdout.write(String(process.constrainedMemory()))';
+  const tried = await runCommand(program, [...args, process.execPath, '-e', request]).catch(() => null);
   if (tried?.stdout !== String(limitBytes)) return void skipForWant(t, 'a system that lets us mount file systems');
   const node = await startMillrace({ behind: limited }, t);
   const producers = await Promise.all(Array.from({ length: 300 }, () => beginProducing(node.port)));

@@ -64,8 +64,8 @@ test('a consumer that is being sent what a deposed leader cuts away gets all of 
   await until(() => files.every((file) => statSync(file).size < 4_000_000), 'the first has cut its logs');
   // What was read into memory, because the directory stalled a moment ago, is sent as it was.
   const outcome = await reader.read().then(
-    (answer) => {
-      assertFirstSegments(answer);
+    (response) => {
+      assertFirstSegments(response);
       return 'it got what it was promised';
     },
     (error: unknown) => {

@@ -86,8 +86,8 @@ class Setting {
     this.client = await NodeClient.connect(this.node.port, t);
     for (const [partition, acknowledged] of this.acknowledged.entries()) {
       const { length } = await this.client.read('t', partition);
-      const most = acknowledged + (this.inBroken.includes(partition) ? more : 0);
-      assert.ok(length >= acknowledged && length <= most, `${length} records, ${acknowledged} acknowledged`);
+      const max = acknowledged + (this.inBroken.includes(partition) ? more : 0);
+      assert.ok(length >= acknowledged && length <= max, `${length} records, ${acknowledged} acknowledged`);
       assert.equal(await this.produce(partition), 0);
     }
   }

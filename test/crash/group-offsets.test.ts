@@ -35,8 +35,8 @@ async function commit(
     for (let offset = (acknowledged.get(groupId) ?? 0n) + 1n; !isOver(); offset++) {
       const partitions = [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }];
       const request = { groupId, topics: [{ name: 't', partitions }] };
-      const answer = (await client.call(apiKey.OffsetCommit, 8, request)) as OffsetCommitResponse;
-      const code = answer.topics[0]!.partitions[0]!.errorCode;
+      const response = (await client.call(apiKey.OffsetCommit, 8, request)) as OffsetCommitResponse;
+      const code = response.topics[0]!.partitions[0]!.errorCode;
       if (code === 0) acknowledged.set(groupId, offset);
       else assert.ok(passing.includes(code), `code ${code}`);
     }
@@ -52,10 +52,10 @@ async function offsets(port: number): Promise<Map<string, bigint>> {
   try {
     for (;;) {
       const asked = groups.map((groupId) => ({ groupId, topics: [{ name: 't', partitionIndexes: [0] }] }));
-      const answer = (await listener.ask(apiKey.OffsetFetch, 8, { groups: asked })) as OffsetFetchResponse;
-      if (answer.groups.every((group) => group.errorCode === 0)) {
+      const response = (await listener.ask(apiKey.OffsetFetch, 8, { groups: asked })) as OffsetFetchResponse;
+      if (response.groups.every((group) => group.errorCode === 0)) {
         return new Map(
-          answer.groups.map(({ groupId, topics }) => [groupId, topics[0]!.partitions[0]!.committedOffset]),
+          response.groups.map(({ groupId, topics }) => [groupId, topics[0]!.partitions[0]!.committedOffset]),
         );
       }
       await delay(20);
@@ -153,8 +153,8 @@ test('a commit that fits into max.message.bytes only compressed is taken, and re
   const request = { groupId: 'large', topics: [{ name: 't', partitions }] };
   let codes: number[] = [];
   await until(async () => {
-    const answer = (await client.call(apiKey.OffsetCommit, 8, request)) as OffsetCommitResponse;
-    codes = answer.topics[0]!.partitions.map(({ errorCode: code }) => code);
+    const response = (await client.call(apiKey.OffsetCommit, 8, request)) as OffsetCommitResponse;
+    codes = response.topics[0]!.partitions.map(({ errorCode: code }) => code);
     return !codes.some((code) => passing.includes(code));
   });
   assert.deepEqual(codes, Array<number>(count).fill(0));

@@ -25,7 +25,7 @@ const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false 
 const smallSegments = { configs: { 'segment.bytes': '1048576' } };
 
 function open({ port }: EmbeddedNode): Promise<ClientConnection> {
-  const options = { ...defaultSettings, clientId: 'handoffs', requestTimeoutMs: patienceMs, maxAnswerBytes: 2 ** 30 };
+  const options = { ...defaultSettings, clientId: 'handoffs', requestTimeoutMs: patienceMs, maxResponseBytes: 2 ** 30 };
   return ClientConnection.open({ host: '127.0.0.1', port }, options);
 }
 
@@ -53,10 +53,10 @@ async function underLoad(node: EmbeddedNode, topic: string, meanwhile: () => Pro
     const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions: asked }] };
     for (let last = 0; !load.isStopping; await sleep(1)) {
       const response: ListOffsetsResponse = await asker.call(apiKey.ListOffsets, 7, request);
-      const answers = response.topics[0]!.partitions;
-      for (const { errorCode, leaderEpoch } of answers) assert.deepEqual([errorCode, leaderEpoch], [0, 0]);
-      assert.ok(Number(answers[0]!.offset) >= last);
-      last = Number(answers[0]!.offset);
+      const responses = response.topics[0]!.partitions;
+      for (const { errorCode, leaderEpoch } of responses) assert.deepEqual([errorCode, leaderEpoch], [0, 0]);
+      assert.ok(Number(responses[0]!.offset) >= last);
+      last = Number(responses[0]!.offset);
     }
   };
   const stop = (): void => {

@@ -65,8 +65,8 @@ test('a byte at a time from 400 connections holds up nobody, in memory that goes
   for (let at = 0; at < 60; at++) {
     for (const socket of sockets) socket.write(frame.subarray(at, at + 1));
     const records = batchOf([Buffer.from(`${at}`)]);
-    const answer = await produce(witness, [{ topic: 'dripped', partition: at % 2, records }]);
-    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+    const response = await produce(witness, [{ topic: 'dripped', partition: at % 2, records }]);
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
     await sleep(5);
   }
   const bytes = await held(node);
@@ -81,10 +81,10 @@ test('what came whole of a client that is done sending is served, half a frame i
   const before = resourcesInUse(await node.quietStats());
   const frames = await Promise.all(['a', 'b', 'c'].map((value) => produceFrame('half', 0, Buffer.from(value))));
   const sender = await openSocket(node.port, true);
-  const answers = received(sender);
+  const responses = received(sender);
   sender.end(Buffer.concat(frames));
   // As at Apache Kafka the end of what it sends is the end of a client: whether it still hears is left open.
-  await answers;
+  await responses;
   const cut = await openSocket(node.port, true);
   const nothing = received(cut);
   cut.end(frames[0]!.subarray(0, 40));
@@ -141,12 +141,12 @@ test('requests in pieces of every size are answered as if they had come whole', 
     sizes.map(async (size, index) => {
       const socket = await openSocket(node.port);
       const frame = frames[index]!;
-      const answer = new Promise<Buffer>((resolve) => socket.once('data', resolve));
+      const response = new Promise<Buffer>((resolve) => socket.once('data', resolve));
       for (let at = 0; at < frame.length; at += size) {
         socket.write(frame.subarray(at, at + size));
         await sleep(0);
       }
-      assert.ok((await answer).length > 20);
+      assert.ok((await response).length > 20);
       socket.destroy();
     }),
   );
@@ -168,10 +168,10 @@ test('a flood of connections beyond max.connections waits for room, and those wi
   const load = within.map(async (client, index) => {
     let count = 0;
     while (!isOver) {
-      const answer = await produce(client, [
+      const response = await produce(client, [
         { topic: 'flood', partition: index % 2, records: batchOf([Buffer.from('x')]) },
       ]);
-      assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+      assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
       count += 1;
     }
     return count;
@@ -179,19 +179,19 @@ test('a flood of connections beyond max.connections waits for room, and those wi
   const hello = await frameOf(18, 3, aboutUs);
   for (let round = 0; round < 6; round++) {
     const flood = await Promise.all(Array.from({ length: 200 }, () => openSocket(node.port)));
-    let answered = 0;
+    let responded = 0;
     const isPatient = round % 2 === 0;
     for (const socket of flood) {
       socket.once('data', () => {
-        answered += 1;
+        responded += 1;
         // Who has been served makes room for the next one.
         if (isPatient) socket.destroy();
       });
       socket.write(hello);
     }
-    await until(() => answered >= (isPatient ? flood.length : 30));
+    await until(() => responded >= (isPatient ? flood.length : 30));
     assert.ok(node.node.counters().openConnections <= 50);
-    if (!isPatient) assert.equal(answered, 30, 'as many as there was room for, no more and no fewer');
+    if (!isPatient) assert.equal(responded, 30, 'as many as there was room for, no more and no fewer');
     for (const socket of flood) socket.destroy();
     await until(() => node.node.counters().openConnections === within.length);
   }
@@ -236,14 +236,14 @@ test('each kind of stray client leaves one line with its address and likely caus
 
 test('a flood that would use up all open files leaves the log its own, and a line that says so', async (t) => {
   const openFiles = 900;
-  const most = Math.floor(((openFiles - 512) * 2) / 3);
+  const max = Math.floor(((openFiles - 512) * 2) / 3);
   const node = await startMillrace({ openFiles }, t);
   await createTopic(node.port, 'before', 2);
   const client = await TestConnection.connect(node.port);
   await client.call(18, 3, aboutUs);
   const flood = await Promise.all(Array.from({ length: 1200 }, () => openSocket(node.port)));
   const hello = await frameOf(18, 3, aboutUs);
-  const answered = await Promise.all(
+  const responded = await Promise.all(
     flood.map((socket) => {
       const outcome = new Promise<boolean>((resolve) => {
         socket.once('data', () => resolve(true)).once('close', () => resolve(false));
@@ -252,13 +252,13 @@ test('a flood that would use up all open files leaves the log its own, and a lin
       return outcome;
     }),
   );
-  const accepted = answered.filter(Boolean).length;
+  const accepted = responded.filter(Boolean).length;
   // The client's own counts, and perhaps still the one that made the topic.
-  assert.ok(accepted === most - 1 || accepted === most - 2, `${accepted} of ${most} were accepted`);
+  assert.ok(accepted === max - 1 || accepted === max - 2, `${accepted} of ${max} were accepted`);
   // Files that nobody has opened yet.
   for (const partition of [0, 1]) {
-    const answer = await produce(client, [{ topic: 'before', partition, records: batchOf([Buffer.from('x')]) }]);
-    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+    const response = await produce(client, [{ topic: 'before', partition, records: batchOf([Buffer.from('x')]) }]);
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   }
   for (const socket of flood) socket.destroy();
   await until(async () => {

@@ -30,8 +30,8 @@ after(() => node[Symbol.asyncDispose]());
 
 async function checkServes(): Promise<void> {
   const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
-  const answer = await callOnce<ApiVersionsResponse>(node.port, apiKey.ApiVersions, 4, software);
-  assert.equal(answer.errorCode, errorCode.NONE);
+  const response = await callOnce<ApiVersionsResponse>(node.port, apiKey.ApiVersions, 4, software);
+  assert.equal(response.errorCode, errorCode.NONE);
 }
 
 /** By how many megabytes the most memory that the broker ever had grows meanwhile. */
@@ -105,7 +105,7 @@ test('three requests at once that claim huge arrays take memory for their bytes,
 });
 
 /** Whether an ApiVersions request is answered that has so many unknown tagged fields in its header. */
-function isAnswered(port: number, tags: number): Promise<boolean> {
+function hasResponse(port: number, tags: number): Promise<boolean> {
   const header = new Writer();
   header.int16(apiKey.ApiVersions);
   header.int16(3);
@@ -130,9 +130,9 @@ function isAnswered(port: number, tags: number): Promise<boolean> {
 
 test('a header with more unknown tagged fields than Apache Kafka takes closes the connection', async () => {
   for (const port of [node.port, node.controllerPort]) {
-    assert.equal(await isAnswered(port, 10_000), true);
-    assert.equal(await isAnswered(port, 10_001), false);
-    assert.equal(await isAnswered(port, 20_000_000), false);
+    assert.equal(await hasResponse(port, 10_000), true);
+    assert.equal(await hasResponse(port, 10_001), false);
+    assert.equal(await hasResponse(port, 20_000_000), false);
   }
   await checkServes();
 });

@@ -77,9 +77,14 @@ test('a client that says it is a replica moves no watermark and ends no wait (CV
   const id = await idOf(client, 'mine');
   const before = await fetchById(client, id);
   for (const replicaId of [0, 1, 2, 2 ** 31 - 1]) {
-    const answer = await fetchById(client, id, { replicaState: { replicaId, replicaEpoch: -1n }, fetchOffset: 1n }, 15);
-    assert.equal(codeOf(answer), errorCode.NOT_LEADER_OR_FOLLOWER);
-    assert.deepEqual(valuesOf(answer), []);
+    const response = await fetchById(
+      client,
+      id,
+      { replicaState: { replicaId, replicaEpoch: -1n }, fetchOffset: 1n },
+      15,
+    );
+    assert.equal(codeOf(response), errorCode.NOT_LEADER_OR_FOLLOWER);
+    assert.deepEqual(valuesOf(response), []);
   }
   const after = await fetchById(client, id);
   const watermark = (response: FetchResponse) => response.responses[0]!.partitions[0]!.highWatermark;
@@ -128,8 +133,8 @@ async function idOf(client: TestConnection, name: string): Promise<string> {
 async function produceById(client: TestConnection, topicId: string, value: string): Promise<number> {
   const partitionData = [{ index: 0, records: batchOf([Buffer.from(value)]) }];
   const request = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData: [{ topicId, partitionData }] };
-  const answer = await client.call<ProduceResponse>(0, 13, request);
-  return answer.responses[0]!.partitionResponses[0]!.errorCode;
+  const response = await client.call<ProduceResponse>(0, 13, request);
+  return response.responses[0]!.partitionResponses[0]!.errorCode;
 }
 
 interface FetchChoices {

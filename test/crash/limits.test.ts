@@ -130,8 +130,8 @@ test('with queued.max.requests under way the others wait, and all are answered',
   await createTopic(node.port, 'queued', 2);
   const before = resourcesInUse(await node.quietStats());
   const clients = await Promise.all(Array.from({ length: 6 }, () => TestConnection.connect(node.port)));
-  let most = 0;
-  const answered = Promise.all(
+  let max = 0;
+  const responded = Promise.all(
     clients.flatMap((client, index) =>
       Array.from({ length: 300 }, (_, number) =>
         produce(client, [
@@ -141,15 +141,15 @@ test('with queued.max.requests under way the others wait, and all are answered',
     ),
   );
   let isDone = false;
-  answered.then(() => {
+  responded.then(() => {
     isDone = true;
   });
   while (!isDone) {
-    for (const { requestsUnderWay } of await node.stats()) most = Math.max(most, requestsUnderWay);
+    for (const { requestsUnderWay } of await node.stats()) max = Math.max(max, requestsUnderWay);
     await sleep(1);
   }
-  await answered;
-  assert.ok(most <= 2, `${most} were under way`);
+  await responded;
+  assert.ok(max <= 2, `${max} were under way`);
   const values = [...(await readAll(node.port, 'queued', 0)), ...(await readAll(node.port, 'queued', 1))];
   assert.equal(new Set(values.map(String)).size, 6 * 300);
   for (const client of clients) client.close();
@@ -184,7 +184,7 @@ test('a peer that never reads its answers is held, in bounded memory, and harms 
     [0, 0],
     [1, 0],
   ]);
-  const answers = Array.from({ length: 200 }, () =>
+  const responses = Array.from({ length: 200 }, () =>
     deaf.call(1, versions.fetch, fetchMessage('unread', both)).catch(() => undefined),
   );
   await sleep(500);
@@ -195,7 +195,7 @@ test('a peer that never reads its answers is held, in bounded memory, and harms 
   await produce(writer, [{ topic: 'unread', partition: 0, records: batchOf([Buffer.from('on')]) }]);
   deaf.close();
   writer.close();
-  await Promise.all(answers);
+  await Promise.all(responses);
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
@@ -209,12 +209,12 @@ test('requests that trickle in hold what came of them, and are answered', async 
     const write = client.socket.write.bind(client.socket);
     client.socket.write = (chunk: unknown) => held.push(chunk as Buffer) > 0;
     const records = batchOf([Buffer.alloc(20_000, index)]);
-    const answered = client.call(
+    const responded = client.call(
       0,
       versions.produce,
       produceMessage([{ topic: 'slow', partition: index % 2, records }]),
     );
-    return { answered, write, held };
+    return { responded, write, held };
   });
   await until(() => wholes.every(({ held }) => Buffer.concat(held).length > 20_000));
   for (let from = 0; from < 21_000; from += 700) {
@@ -225,7 +225,7 @@ test('requests that trickle in hold what came of them, and are answered', async 
     // Two landing places, and for each connection the next size of chunk.
     assert.ok(used <= 2 * 65_536 + 32 * 16_384, `${used} bytes are held for 32 × 7,000`);
   }
-  for (const { answered } of wholes) await answered;
+  for (const { responded } of wholes) await responded;
   for (const client of clients) client.close();
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });

@@ -30,7 +30,7 @@ function start(t: TestContext, directories: readonly string[], options: Millrace
   return startMillrace({ ...options, properties }, t);
 }
 
-function logsIn(directory: string, topic: string): number[] {
+function authenticates(directory: string, topic: string): number[] {
   const names = readdirSync(directory).filter((name) => name.startsWith(`${topic}-`));
   return names.map((name) => Number(name.slice(topic.length + 1))).sort((a, b) => a - b);
 }
@@ -48,7 +48,8 @@ test('logs are spread over directories, fewest first, over topics and shards and
   const data = directories.slice(1);
   const node = await start(t, directories);
   const client = await NodeClient.connect(node.port, t);
-  const counts = () => data.map((directory) => logsIn(directory, 'a').length + logsIn(directory, 'b').length);
+  const counts = () =>
+    data.map((directory) => authenticates(directory, 'a').length + authenticates(directory, 'b').length);
   await client.createTopic('a', 7);
   assert.deepEqual(await produceToAll(client, 'a', 7), new Array(7).fill(0));
   assert.deepEqual(counts().sort(), [2, 2, 3]);
@@ -77,8 +78,8 @@ for (const [fault, configs] of [
     const client = await NodeClient.connect(node.port, t);
     await client.createTopic('t', 4, { configs: configs });
     assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
-    const inBroken = logsIn(broken!, 't');
-    const inSound = logsIn(sound!, 't');
+    const inBroken = authenticates(broken!, 't');
+    const inSound = authenticates(sound!, 't');
     assert.equal(inBroken.length, 2);
     setFault(broken!, fault, true);
     const { errorCode: refused } = await client.produce('t', inBroken[0]!);
@@ -100,7 +101,7 @@ for (const [fault, configs] of [
     // What is new goes to what is left.
     await client.createTopic('later', 2);
     assert.deepEqual(await produceToAll(client, 'later', 2), [0, 0]);
-    assert.equal(logsIn(sound!, 'later').length, 2);
+    assert.equal(authenticates(sound!, 'later').length, 2);
     await node.stop();
     assert.equal(existsSync(join(sound!, '.kafka_cleanshutdown')), true);
     assert.equal(existsSync(join(broken!, '.kafka_cleanshutdown')), false);
@@ -137,13 +138,13 @@ async function fillUp(t: TestContext, directories: readonly string[], isMounted:
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
-  const [inFull] = logsIn(full!, 't');
-  const [inSound] = logsIn(sound!, 't');
+  const [inFull] = authenticates(full!, 't');
+  const [inSound] = authenticates(sound!, 't');
   let acknowledged = 1;
   for (;;) {
-    const answer = await client.produce('t', inFull!, { valueBytes: 50_000 });
-    if (answer.errorCode !== 0) {
-      assert.equal(answer.errorCode, errorCode.KAFKA_STORAGE_ERROR);
+    const response = await client.produce('t', inFull!, { valueBytes: 50_000 });
+    if (response.errorCode !== 0) {
+      assert.equal(response.errorCode, errorCode.KAFKA_STORAGE_ERROR);
       break;
     }
     acknowledged += 1;
@@ -168,7 +169,7 @@ test('a disk that is not mounted is no new directory; once its replacement is fo
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 4);
   assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
-  const [inAway] = logsIn(away, 't');
+  const [inAway] = authenticates(away, 't');
   await node.stop();
   renameSync(away, `${away}.unmounted`);
   mkdirSync(away);
@@ -182,7 +183,7 @@ test('a disk that is not mounted is no new directory; once its replacement is fo
     /^millrace: No `meta\.properties` found in [^\n]+ a log directory that this broker had is missing [^\n]+\n$/,
   );
   assert.ok(ended.stderr.includes(`found in ${away},`), ended.stderr);
-  assert.deepEqual(logsIn(away, 't'), []);
+  assert.deepEqual(authenticates(away, 't'), []);
 
   rmSync(away, { recursive: true });
   renameSync(`${away}.unmounted`, away);
@@ -209,7 +210,7 @@ test('a directory that cannot be read at start is offline; its logs are not made
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
-  const [inGone] = logsIn(gone!, 't');
+  const [inGone] = authenticates(gone!, 't');
   await node.stop();
   await runCommand('mv', [gone!, `${gone!}.aside`]);
   await runCommand('touch', [gone!]);
@@ -220,7 +221,7 @@ test('a directory that cannot be read at start is offline; its logs are not made
   assert.equal(codes[1 - inGone!], 0);
   await without.createTopic('later', 2);
   assert.deepEqual(await produceToAll(without, 'later', 2), [0, 0]);
-  assert.deepEqual(logsIn(sound!, 'later'), [0, 1]);
+  assert.deepEqual(authenticates(sound!, 'later'), [0, 1]);
   await node.stop();
   await runCommand('rm', [gone!]);
   await runCommand('mv', [`${gone!}.aside`, gone!]);

@@ -90,8 +90,8 @@ test('a topic is deleted and made again at once, many times, and its files go la
   for (let round = 0; round < 10; round++) {
     await client.createTopic('phoenix', 2);
     for (const partition of [0, 1]) {
-      const answer = await client.produce('phoenix', partition, { count: round + 1 });
-      assert.deepEqual([answer.errorCode, answer.baseOffset], [0, 0n]);
+      const response = await client.produce('phoenix', partition, { count: round + 1 });
+      assert.deepEqual([response.errorCode, response.baseOffset], [0, 0n]);
     }
     if (round < 9) assert.deepEqual(await client.deleteTopics(['phoenix']), [0]);
   }

@@ -15,7 +15,7 @@ const busyCount = Number(process.env.MILLRACE_BUSY_CONNECTIONS ?? 500);
 const seconds = 4;
 const partitions = 8;
 /** A socket, its handle and what the shard keeps of it. Of landing places and chunks an idle connection has none. */
-const mostIdleKb = 32;
+const maxIdleKb = 32;
 
 test(`${idleCount} idle and ${busyCount} busy connections on one node, and nothing acknowledged is lost`, async (t) => {
   const node = await startMillrace({ properties: { 'num.io.threads': '2' } }, t);
@@ -57,7 +57,7 @@ test(`${idleCount} idle and ${busyCount} busy connections on one node, and nothi
   t.diagnostic(
     `${idleKb.toFixed(1)} KB an idle connection; ${total} records by ${busyCount} connections in ${seconds} s`,
   );
-  assert.ok(idleKb <= mostIdleKb, `${idleKb} KB for an idle connection`);
+  assert.ok(idleKb <= maxIdleKb, `${idleKb} KB for an idle connection`);
 });
 
 /** Memory of a process once it has stopped growing. */

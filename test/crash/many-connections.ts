@@ -40,16 +40,16 @@ async function produceUntil(client: TestConnection, connection: number, endMs: n
   // Also the slowest has its turn.
   for (; count === 0 || performance.now() < endMs; count++) {
     const records = batchOf([Buffer.from(`${connection}/${count}`)]);
-    const answer = await produce(client, [{ topic, partition: connection % partitions, records }]);
-    const { errorCode } = answer.responses[0]!.partitionResponses[0]!;
+    const response = await produce(client, [{ topic, partition: connection % partitions, records }]);
+    const { errorCode } = response.responses[0]!.partitionResponses[0]!;
     if (errorCode !== 0) throw new Error(`error ${errorCode} for ${connection}/${count}`);
   }
   return count;
 }
 
 async function stillServed(clients: readonly TestConnection[]): Promise<number> {
-  const answers = await Promise.allSettled(clients.map((client) => client.call(18, 3, aboutUs)));
-  return answers.filter(({ status }) => status === 'fulfilled').length;
+  const responses = await Promise.allSettled(clients.map((client) => client.call(18, 3, aboutUs)));
+  return responses.filter(({ status }) => status === 'fulfilled').length;
 }
 
 async function runBusy(idle: readonly TestConnection[], busy: readonly TestConnection[]): Promise<BusyReport> {

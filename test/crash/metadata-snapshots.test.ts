@@ -19,8 +19,8 @@ function metadataFiles(node: Millrace, suffix: string): number[] {
 
 /** `name id partitions` of every topic, in order. */
 async function describeTopics(client: NodeClient): Promise<string[]> {
-  const answer = (await client.wire.call(apiKey.Metadata, 12, { topics: null })) as MetadataResponse;
-  return answer.topics.map(({ name, topicId, partitions }) => `${name} ${topicId} ${partitions.length}`).sort();
+  const response = (await client.wire.call(apiKey.Metadata, 12, { topics: null })) as MetadataResponse;
+  return response.topics.map(({ name, topicId, partitions }) => `${name} ${topicId} ${partitions.length}`).sort();
 }
 
 async function inTurn(names: readonly string[], change: (some: string[]) => Promise<number[]>): Promise<void> {

@@ -40,8 +40,8 @@ async function health(port: number): Promise<{ readonly status: number; readonly
 /** Until the node gives these reasons and no others: on a busy machine a thread may be late for a moment. */
 async function untilHealth(port: number, status: number, reasons: readonly string[]): Promise<Health> {
   return eventually(async () => {
-    const answer = await health(port);
-    return answer.status === status && answer.body.reasons.join() === reasons.join() && answer.body;
+    const response = await health(port);
+    return response.status === status && response.body.reasons.join() === reasons.join() && response.body;
   }, `${status} for the reasons: ${reasons.join()}`);
 }
 
@@ -292,9 +292,9 @@ test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again'
   assert.equal(well.metadataLog.leaderId, 1);
   await node.inflict({ shard: 1, kind: 'block', forMs: 10_000 });
   const ill = await eventually(async () => {
-    const answer = await health(port);
+    const response = await health(port);
     // On a busy machine the other may be late, too, for a moment.
-    return answer.body.reasons.length === 1 && answer.body.reasons[0]!.startsWith('shard 1') && answer;
+    return response.body.reasons.length === 1 && response.body.reasons[0]!.startsWith('shard 1') && response;
   }, 'the shard is missed');
   assert.equal(ill.status, 503);
   assert.match(ill.body.reasons[0]!, /^shard 1 has given no sign of life for \d+ ms$/);

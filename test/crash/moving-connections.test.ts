@@ -13,7 +13,7 @@ import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { byLength } from '../support/nodes/run-length.ts';
-import { admin, jaas, ownLogIn } from '../support/nodes/sasl-properties.ts';
+import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
 import { patienceMs, until } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
@@ -45,7 +45,7 @@ async function startNode(t: TestContext) {
   const node = await EmbeddedNode.start(t, { properties });
   const open = (protocol: (typeof protocols)[number], maxVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.3') => {
     const tls = async () => new TlsClient(certificates.material('client', [], { maxVersion }));
-    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: patienceMs, maxAnswerBytes: 2 ** 30 };
+    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: patienceMs, maxResponseBytes: 2 ** 30 };
     const address = { host: '127.0.0.1', port: ports[protocols.indexOf(protocol)]! };
     return ClientConnection.open(address, { ...options, tls: protocol.endsWith('SSL') ? tls : undefined });
   };
@@ -75,7 +75,8 @@ test('connections move between threads', { skip }, async (t) => {
       await using consumer = await open(protocol, 'TLSv1.2');
       // Before they have authenticated, this command has to wait.
       for (let shard = 0; shard < shards; shard++) node.command(shard, { kind: 'moveConnections', to: 0, ids: 'all' });
-      if (protocol.startsWith('SASL')) for (const each of [producer, consumer]) await each.logIn(ownLogIn('PLAIN'));
+      if (protocol.startsWith('SASL'))
+        for (const each of [producer, consumer]) await each.authenticate(ownAuthentication('PLAIN'));
       const load = new OrderedLoad(protocol);
       const move = async (): Promise<void> => {
         await until(() => load.produced > 0, 'the producer has begun');
@@ -96,19 +97,19 @@ test('connections move between threads', { skip }, async (t) => {
 
   await t.test('a client re-authenticates on the new shard, with the mechanism and principal of the old', async () => {
     await using client = await open('SASL_SSL');
-    await client.logIn(ownLogIn('PLAIN'));
+    await client.authenticate(ownAuthentication('PLAIN'));
     await gather(node, 0, 1);
     await gather(node, 1, 1);
     await assert.rejects(
-      client.logIn(ownLogIn('PLAIN', { username: 'alice', password: 'a' })),
+      client.authenticate(ownAuthentication('PLAIN', { username: 'alice', password: 'a' })),
       /from User.admin: User.alice/,
     );
     await using other = await open('SASL_SSL');
     await client.close();
-    await other.logIn(ownLogIn('PLAIN'));
+    await other.authenticate(ownAuthentication('PLAIN'));
     await gather(node, 0, 1);
     await gather(node, 2, 1);
-    await other.logIn(ownLogIn('PLAIN'));
+    await other.authenticate(ownAuthentication('PLAIN'));
     await gather(node, 1, 1);
   });
 

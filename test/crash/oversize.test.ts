@@ -22,8 +22,8 @@ test('batches larger than any chunk are produced to and fetched from every shard
     // Both at once, so that one goes to another shard, and a small one behind that must not overtake.
     const batches = values.map((value, partition) => ({ topic: 'large', partition, records: batchOf([value]) }));
     const small = [0, 1].map((partition) => ({ topic: 'large', partition, records: batchOf([Buffer.from('small')]) }));
-    const answers = await Promise.all([produce(client, batches), produce(client, small)]);
-    for (const { responses } of answers) {
+    const results = await Promise.all([produce(client, batches), produce(client, small)]);
+    for (const { responses } of results) {
       for (const { errorCode } of responses[0]!.partitionResponses) assert.equal(errorCode, 0);
     }
     for (const partition of [0, 1] as const) sent[partition].push(values[partition]!, Buffer.from('small'));
@@ -101,9 +101,9 @@ test('requests beyond queued.max.request.bytes wait for each other and all get t
   await createTopic(node.port, 'budget', 2, { configs: { 'max.message.bytes': String(16 * mib) } });
   const before = resourcesInUse(await node.quietStats());
   const clients = await Promise.all(Array.from({ length: 6 }, () => TestConnection.connect(node.port)));
-  let most = 0;
+  let max = 0;
   let isDone = false;
-  const answers = Promise.all(
+  const responses = Promise.all(
     clients.map(async (client, index) => {
       const batch = { topic: 'budget', partition: index % 2, records: batchOf([randomBytes(8 * mib)]) };
       const response = await produce(client, [batch]);
@@ -113,12 +113,12 @@ test('requests beyond queued.max.request.bytes wait for each other and all get t
     isDone = true;
   });
   while (!isDone) {
-    most = Math.max(most, ...(await node.stats()).map(({ heapBytesOfAll }) => heapBytesOfAll));
+    max = Math.max(max, ...(await node.stats()).map(({ heapBytesOfAll }) => heapBytesOfAll));
     await sleep(5);
   }
-  await answers;
+  await responses;
   // The one that is granted while anything is left may go beyond; a second may not.
-  assert.ok(most <= 9_000_000 + 9 * mib, `${most} bytes were taken`);
+  assert.ok(max <= 9_000_000 + 9 * mib, `${max} bytes were taken`);
   for (const client of clients) client.close();
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });

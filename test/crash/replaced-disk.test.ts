@@ -43,8 +43,8 @@ test('a replaced disk does not lead, though it was the last in sync, until it ha
   await becomes('single', 11, 1);
   const topicPartitions = [{ topic: 'kept', partitions: [0] }];
   const request = { electionType: unclean, topicPartitions, timeoutMs: 30_000 };
-  const answer = await callOnce<ElectLeadersResponse>(other.place.port, apiKey.ElectLeaders, 2, request);
-  assert.equal(answer.replicaElectionResults[0]!.partitionResult[0]!.errorCode, errorCode.NONE, 'nobody led');
+  const response = await callOnce<ElectLeadersResponse>(other.place.port, apiKey.ElectLeaders, 2, request);
+  assert.equal(response.replicaElectionResults[0]!.partitionResult[0]!.errorCode, errorCode.NONE, 'nobody led');
   await becomes('kept', 12, 2);
 
   await reached(controller, other, 2);

@@ -158,10 +158,10 @@ test('one Produce and one Fetch that name 10,000 partitions', async () => {
     Array.from({ length: count }, (_, partition) => ({ topic, partition, records: batchOf([marked(7, partition)]) })),
   );
   const produced = await produce(client, batches);
-  const answers = produced.responses.flatMap(({ partitionResponses }) => partitionResponses);
-  assert.equal(answers.length, 2 * count);
+  const responses = produced.responses.flatMap(({ partitionResponses }) => partitionResponses);
+  assert.equal(responses.length, 2 * count);
   assert.deepEqual(
-    answers.filter(({ errorCode, baseOffset }) => errorCode !== 0 || baseOffset !== 0n),
+    responses.filter(({ errorCode, baseOffset }) => errorCode !== 0 || baseOffset !== 0n),
     [],
   );
   const all = new Map(Array.from({ length: count }, (_, partition) => [partition, 0]));

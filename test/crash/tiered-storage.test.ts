@@ -41,8 +41,8 @@ async function create(name: string, leader: number): Promise<TieredTopic> {
   const configs = Object.entries(tieredAtOnce).map(([name, value]) => ({ name, value }));
   const assignments = [{ partitionIndex: 0, brokerIds: [leader, 3 - leader] }];
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }];
-  const answer = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true });
-  assert.equal(answer.topics[0].errorCode, 0, answer.topics[0].errorMessage ?? '');
+  const response = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true });
+  assert.equal(response.topics[0].errorCode, 0, response.topics[0].errorMessage ?? '');
   await cluster.informed();
   return new TieredTopic(client, name, store);
 }

@@ -16,7 +16,7 @@ const seed = Number(process.env.MILLRACE_SEED ?? 1);
 interface Case {
   readonly line: string;
   /** As Apache Kafka would answer, but for the wording of errors. */
-  readonly answer: string;
+  readonly response: string;
   /** Refused by us where Kafka may make something of it. */
   readonly stricter: boolean;
 }
@@ -41,11 +41,11 @@ async function mutatedMessages(random: SeededRandom): Promise<Case[]> {
           const bytes = mutate(encodeToBytes(codec, makeSample(message, version, style), version), random);
           const line = `{"name":"${message.name}","version":${version},"hex":"${toHex(bytes)}"}`;
           try {
-            const answer = toHex(encodeToBytes(codec, codec.decode(new Reader(bytes), version), version));
-            cases.push({ line, answer, stricter: false });
+            const response = toHex(encodeToBytes(codec, codec.decode(new Reader(bytes), version), version));
+            cases.push({ line, response, stricter: false });
           } catch (error) {
             assert.ok(error instanceof ProtocolError, `${line}: ${(error as Error).stack}`);
-            cases.push({ line, answer: `error: ${error.message}`, stricter: isStricter(error) });
+            cases.push({ line, response: `error: ${error.message}`, stricter: isStricter(error) });
           }
         }
       }
@@ -62,7 +62,7 @@ function mutatedTexts(random: SeededRandom): Case[] {
       bytes[at] = random.oneIn(2) ? random.below(256) : pieces[random.below(pieces.length)]!;
     }
     const text = Buffer.from(decodeUtf8(bytes, 0, bytes.length), 'utf16le').swap16();
-    return { line: `{"utf8":"${toHex(bytes)}"}`, answer: toHex(text), stricter: false };
+    return { line: `{"utf8":"${toHex(bytes)}"}`, response: toHex(text), stricter: false };
   });
 }
 
@@ -73,10 +73,10 @@ test(`broken bytes are to us what they are to Apache Kafka (seed ${seed})`, asyn
   const theirs = await askApache(cases.map(({ line }) => line));
   const failures: string[] = [];
   let refused = 0;
-  for (const [index, { line, answer, stricter }] of cases.entries()) {
-    const same = answer === theirs[index] || (answer.startsWith('error') && theirs[index]!.startsWith('error'));
-    if (answer.startsWith('error')) refused++;
-    if (!same && !stricter) failures.push(`${line}\n  ours   ${answer}\n  theirs ${theirs[index]}`);
+  for (const [index, { line, response, stricter }] of cases.entries()) {
+    const same = response === theirs[index] || (response.startsWith('error') && theirs[index]!.startsWith('error'));
+    if (response.startsWith('error')) refused++;
+    if (!same && !stricter) failures.push(`${line}\n  ours   ${response}\n  theirs ${theirs[index]}`);
   }
   assert.deepEqual(failures.slice(0, 3), [], `${failures.length} of ${cases.length} differ`);
   t.diagnostic(`${cases.length} cases, ${refused} refused`);

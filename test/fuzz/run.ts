@@ -12,8 +12,8 @@ import { Coverage } from './support/coverage.ts';
 import { collectGarbage, heldBytes } from './support/memory.ts';
 import { runRound, runTarget, shareOut, type TargetReport } from './support/runner.ts';
 
-const mostGrowthMb = 64;
-const leastDecoded = 0.5;
+const maxGrowthMb = 64;
+const minDecoded = 0.5;
 /** To see which lines are run takes twice the time: so many of the cases are run once more for that. */
 const casesWithCoverage = 20_000;
 /** What hostile bytes come to. */
@@ -60,7 +60,7 @@ async function replay(): Promise<number> {
 /** Prints which lines the first cases of every target run. */
 async function showCoverage(of: Coverage): Promise<number> {
   for (const [target, wanted] of shareOut(targets, cases))
-    await runTarget(target, { seed, cases: wanted, mostFailures: 5 });
+    await runTarget(target, { seed, cases: wanted, maxFailures: 5 });
   say(JSON.stringify(await of.ofFolders(coveredFolders)));
   return 0;
 }
@@ -82,7 +82,7 @@ function askForCoverage(): unknown {
 /** A short run of every target: what is loaded and kept once is there before memory is looked at. */
 async function warmUp(): Promise<void> {
   for (const target of targets)
-    await runTarget(target, { seed: seed + 1, cases: Math.min(300, cases), mostFailures: 1 });
+    await runTarget(target, { seed: seed + 1, cases: Math.min(300, cases), maxFailures: 1 });
 }
 
 async function runAll(): Promise<number> {
@@ -91,7 +91,7 @@ async function runAll(): Promise<number> {
   const startedMs = performance.now();
   const reports: Record<string, TargetReport & { heldMb: number }> = {};
   for (const [target, wanted] of shareOut(targets, cases)) {
-    const report = await runTarget(target, { seed, cases: wanted, mostFailures: 5, progress: collectGarbage });
+    const report = await runTarget(target, { seed, cases: wanted, maxFailures: 5, progress: collectGarbage });
     const heldMb = inMb((await heldBytes()) - before);
     reports[target.name] = { ...report, heldMb };
     say(
@@ -126,7 +126,7 @@ async function runAll(): Promise<number> {
   if (cases >= 1000 && values.target === undefined) appendFileSync(values.results, `${JSON.stringify(line)}\n`);
   say(JSON.stringify(line));
   for (const error of uncaught) say(`uncaught: ${error}`);
-  const isGood = failures === 0 && growthMb <= mostGrowthMb && line.decoded >= line.cases * leastDecoded;
+  const isGood = failures === 0 && growthMb <= maxGrowthMb && line.decoded >= line.cases * minDecoded;
   return isGood ? 0 : 1;
 }
 

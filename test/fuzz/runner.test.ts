@@ -23,7 +23,7 @@ function planted(seen: number[]): FuzzTarget {
 
 test('a planted fault is found, and its command brings the same cases again', async () => {
   const seen: number[] = [];
-  const { failures, cases, decoded } = await runTarget(planted(seen), { seed: 5, cases: 5000, mostFailures: 1 });
+  const { failures, cases, decoded } = await runTarget(planted(seen), { seed: 5, cases: 5000, maxFailures: 1 });
   assert.equal(failures.length, 1);
   assert.equal(cases, seen.length);
   assert.equal(decoded, seen.filter((number) => number % 2 === 0).length);

@@ -9,7 +9,7 @@ export async function askApache(lines: readonly string[]): Promise<string[]> {
   const input = lines.map((line) => `${line}\n`).join('');
   const { code, stdout, stderr } = await runTool(source, [], { input });
   assert.equal(code, 0, stderr);
-  const answers = stdout.split('\n').slice(0, -1);
-  assert.equal(answers.length, lines.length);
-  return answers;
+  const responses = stdout.split('\n').slice(0, -1);
+  assert.equal(responses.length, lines.length);
+  return responses;
 }

@@ -13,7 +13,7 @@ import { InvalidSchema, type ParsedSchema } from '../../gateway/registry/schema-
 interface Pair {
   readonly reader: string;
   readonly writer: string;
-  readonly answer: { readonly reader: string | null; readonly writer: string | null; readonly reads?: boolean };
+  readonly response: { readonly reader: string | null; readonly writer: string | null; readonly reads?: boolean };
 }
 
 test('Avro schemas are read, written and compared as in Avro’s own library', () => {
@@ -21,15 +21,15 @@ test('Avro schemas are read, written and compared as in Avro’s own library', (
     .trim()
     .split('\n');
   for (const [index, line] of lines.entries()) {
-    const { reader, writer, answer } = JSON.parse(line) as Pair;
+    const { reader, writer, response } = JSON.parse(line) as Pair;
     const ours = [reader, writer].map(parsed);
     assert.deepEqual(
       ours.map((each) => each?.canonical ?? null),
-      [answer.reader, answer.writer],
+      [response.reader, response.writer],
       `pair ${index}`,
     );
-    if (answer.reads !== undefined)
-      assert.equal(ours[0]!.unreadable(ours[1]!).length === 0, answer.reads, `pair ${index}: ${line}`);
+    if (response.reads !== undefined)
+      assert.equal(ours[0]!.unreadable(ours[1]!).length === 0, response.reads, `pair ${index}: ${line}`);
   }
 });
 

@@ -43,31 +43,31 @@ function lineOf({ message, version, sample }: Case): string {
 /** Codes whose texts clients often get, so they are Kafka's. */
 const toldCodes = [3, 7, 15, 29, 30, 31, 42, 53, 80, 83, 84, 89];
 
-function checkErrorCodes(answers: readonly string[]): void {
+function checkErrorCodes(responses: readonly string[]): void {
   const own = Object.values(errorCode).map((code, index) => {
-    const [, , ...text] = answers[index]!.split(' ');
+    const [, , ...text] = responses[index]!.split(' ');
     const message = toldCodes.includes(code) ? errorMessage(code) : text.join(' ');
     return `${errorName(code)} ${isRetriable(code)} ${message}`;
   });
-  assert.deepEqual(own, answers);
+  assert.deepEqual(own, responses);
 }
 
 test('every message, in every version, has the bytes that Apache Kafka gives it, and every error its meaning', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cases = allCases();
   const codes = Object.values(errorCode);
-  const answers = await askApache([...cases.map(lineOf), ...codes.map((code) => `{"error":${code}}`)]);
-  checkErrorCodes(answers.splice(cases.length));
-  assert.equal(answers.length, cases.length);
-  checkGoldenFile(cases, answers);
+  const responses = await askApache([...cases.map(lineOf), ...codes.map((code) => `{"error":${code}}`)]);
+  checkErrorCodes(responses.splice(cases.length));
+  assert.equal(responses.length, cases.length);
+  checkGoldenFile(cases, responses);
   const failures: string[] = [];
   for (const [index, { message, version, style, sample }] of cases.entries()) {
     const codec = await codecOf(message);
     try {
-      assertSameHex(toHex(encodeToBytes(codec, sample, version)), answers[index]!, 'encoded');
-      const decoded = decodeAll(codec, Buffer.from(answers[index]!, 'hex'), version);
+      assertSameHex(toHex(encodeToBytes(codec, sample, version)), responses[index]!, 'encoded');
+      const decoded = decodeAll(codec, Buffer.from(responses[index]!, 'hex'), version);
       assert.deepEqual(normal(decoded), normal(withDefaults(message, sample)), 'decoded');
-      assertSameHex(toHex(encodeToBytes(codec, decoded, version)), answers[index]!, 'encoded again');
+      assertSameHex(toHex(encodeToBytes(codec, decoded, version)), responses[index]!, 'encoded again');
     } catch (error) {
       failures.push(`${message.name} ${version} ${style}: ${(error as Error).message.slice(0, 400)}`);
     }
@@ -77,10 +77,10 @@ test('every message, in every version, has the bytes that Apache Kafka gives it,
 });
 
 /** The committed bytes, which need no Java, are Apache Kafka's answers for one style. */
-function checkGoldenFile(cases: readonly Case[], answers: readonly string[]): void {
+function checkGoldenFile(cases: readonly Case[], responses: readonly string[]): void {
   const text = cases
     .map(({ message, version, style }, index) =>
-      style === goldenStyle ? `${message.name} ${version} ${answers[index]}\n` : '',
+      style === goldenStyle ? `${message.name} ${version} ${responses[index]}\n` : '',
     )
     .join('');
   if (process.env.MILLRACE_WRITE_GOLDEN === '1') writeFileSync(goldenFile, text);

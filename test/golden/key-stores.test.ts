@@ -92,7 +92,7 @@ const marks = [...'aB1  ,=+<>#;"\\/.@*\'é中😀\0'];
 /** Subjects of certificates, in DER. */
 function randomSubjects(count: number): Buffer[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
-  const some = <T>(most: number, make: () => T): T[] => Array.from({ length: random.below(most) + 1 }, make);
+  const some = <T>(max: number, make: () => T): T[] => Array.from({ length: random.below(max) + 1 }, make);
   // UTF8String or PrintableString, in which some authorities write letters outside ASCII, too.
   const text = (): Buffer => der(pick(random, [12, 12, 19]), Buffer.from(some(8, () => pick(random, marks)).join('')));
   const attribute = (): Buffer => der(0x30, pick(random, attributes), text());
@@ -124,7 +124,7 @@ describe('certificates are treated as in Java', () => {
   const { key, certificate } = makeCertificate(authority, 'node', ['localhost']);
   const subjects = randomSubjects(3000);
   const allRules = [...rules, ...randomRules(10_000)];
-  let answers: string[] = [];
+  let responses: string[] = [];
 
   before(async () => {
     if (apacheKafkaClasspath() === null) return;
@@ -138,7 +138,7 @@ describe('certificates are treated as in Java', () => {
     const source = join(import.meta.dirname, '../support/apache/java/KeyStores.java');
     const { code, stdout, stderr } = await runTool(source, [directory], { input: `${asked.join('\n')}\n` });
     assert.equal(code, 0, stderr);
-    answers = stdout.trimEnd().split('\n');
+    responses = stdout.trimEnd().split('\n');
   });
 
   const store = (name: string, password: string | null = 'changeit'): StoreSettings => {
@@ -205,19 +205,19 @@ describe('certificates are treated as in Java', () => {
 
   asJava('shows the names of certificates in the same form', () => {
     for (const [index, name] of names.entries()) {
-      const [bytes = '', text = ''] = answers[index]!.split(' ');
+      const [bytes = '', text = ''] = responses[index]!.split(' ');
       assert.equal(nameText(element(Buffer.from(bytes, 'base64'))), decoded(text.slice(1)), name);
     }
     for (const [index, subject] of subjects.entries()) {
-      const text = decoded(answers[names.length + index]!.slice(1));
+      const text = decoded(responses[names.length + index]!.slice(1));
       assert.equal(nameText(element(subject)), text, subject.toString('hex'));
     }
   });
 
   asJava('maps names to users by the same rules', () => {
     for (const [index, [text, name]] of allRules.entries()) {
-      const answer = answers[names.length + subjects.length + index]!;
-      const expected = answer === '-' ? null : decoded(answer.slice(1));
+      const response = responses[names.length + subjects.length + index]!;
+      const expected = response === '-' ? null : decoded(response.slice(1));
       let found: string | null = null;
       try {
         const mapped = principalRules(text).nameOf(name);

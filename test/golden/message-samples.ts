@@ -96,10 +96,10 @@ class SampleMaker {
     }
   }
 
-  #integer(type: string, [least, greatest]: readonly [bigint, bigint]): number | bigint {
+  #integer(type: string, [min, greatest]: readonly [bigint, bigint]): number | bigint {
     let value = greatest;
-    if (this.#style === 'least') value = least;
-    else if (this.#style !== 'greatest') value = least + ((greatest - least) * BigInt(this.#random.below(1000))) / 999n;
+    if (this.#style === 'least') value = min;
+    else if (this.#style !== 'greatest') value = min + ((greatest - min) * BigInt(this.#random.below(1000))) / 999n;
     return type === 'int64' ? value : Number(value);
   }
 

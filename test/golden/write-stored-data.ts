@@ -79,10 +79,10 @@ async function fill(node: Millrace): Promise<void> {
     const partitions = [{ partitionIndex: 0, committedOffset: BigInt(index + 7), committedMetadata: '' }];
     await until(async () => {
       const request = { groupId, topics: [{ name: 'codec-none', partitions }] };
-      const answer = (await wire.call(apiKey.OffsetCommit, 8, request)) as {
+      const response = (await wire.call(apiKey.OffsetCommit, 8, request)) as {
         topics: { partitions: { errorCode: number }[] }[];
       };
-      if (answer.topics[0]!.partitions[0]!.errorCode === 0) return true;
+      if (response.topics[0]!.partitions[0]!.errorCode === 0) return true;
       // Asking for the coordinator makes the topic of the offsets.
       await wire.call(apiKey.FindCoordinator, 4, { keyType: 0, coordinatorKeys: [groupId] });
       return false;

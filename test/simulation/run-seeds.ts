@@ -1,4 +1,4 @@
-import { courseFaults } from './courses/course.ts';
+import { scenarioFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
@@ -89,7 +89,7 @@ function namesToBeSeen({
   if (withTier === true) return [...tierPaths];
   if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
-  if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : courseFaults)];
+  if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : scenarioFaults)];
   // Memory of all replicas at once is not lost where records rest on it.
   if (withData) {
     const kinds = faultKinds.filter((kind) => kind !== 'power cut of all');

@@ -15,7 +15,7 @@ import {
   withDamage,
   withTiering,
 } from './cluster/setup.ts';
-import { Course } from './courses/course.ts';
+import { Scenario } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { Damage } from './faults/damage.ts';
 import { beginFault } from './faults/kinds.ts';
@@ -125,8 +125,8 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const world = new World(options.seed, options.echo ?? null);
   running = world;
-  const isCourse = options.withTransactions === true && options.withData !== true;
-  const simulation = isCourse ? new Course(world) : new Simulation(world, options);
+  const isScenario = options.withTransactions === true && options.withData !== true;
+  const simulation = isScenario ? new Scenario(world) : new Simulation(world, options);
   let failure: unknown = null;
   try {
     await simulation.run();

@@ -1,7 +1,7 @@
 /** The two charts of docs/reference/performance.md: ratios to a warm Apache Kafka, as bars. */
 import { lowerIsBetter } from '../../bench/figures.ts';
 import { markup } from '../../bench/page/markup.ts';
-import { colours, picture } from '../../bench/page/picture.ts';
+import { colors, picture } from '../../bench/page/picture.ts';
 import { comparisonsOf } from './overview.ts';
 import { advantageOf } from './overview-rows.ts';
 import type { Run } from './runs.ts';
@@ -27,12 +27,12 @@ export function overviewChart(kind: keyof typeof titles, runs: readonly Run[]): 
   const rows = bars.map((comparison, index) => {
     const y = top + index * rowHeight;
     const ratio = comparison.ours / comparison.peer;
-    const colour = advantageOf(comparison) > 1 ? colours.ours : colours.peer;
+    const color = advantageOf(comparison) > 1 ? colors.ours : colors.peer;
     return markup`<text x="${left - 6}" y="${y + 10}" text-anchor="end">${comparison.row.label}</text>
-<rect x="${left}" y="${y}" width="${x(ratio) - left}" height="13" fill="${colour}"/>
+<rect x="${left}" y="${y}" width="${x(ratio) - left}" height="13" fill="${color}"/>
 <text x="${width - 8}" y="${y + 10}" text-anchor="end">${String(Number(ratio.toPrecision(2)))}×</text>`;
   });
-  const legend = markup`<path d="M${x(1)} ${top - 4}V${bottom + 2}" stroke="${colours.peer}" stroke-dasharray="3 2"/>
-<text x="${x(1)}" y="${bottom + 14}" text-anchor="middle" fill="${colours.peer}">Apache Kafka</text>`;
+  const legend = markup`<path d="M${x(1)} ${top - 4}V${bottom + 2}" stroke="${colors.peer}" stroke-dasharray="3 2"/>
+<text x="${x(1)}" y="${bottom + 14}" text-anchor="middle" fill="${colors.peer}">Apache Kafka</text>`;
   return picture(titles[kind], width, bottom + 24, [...rows, legend]);
 }

@@ -24,7 +24,7 @@ const introduction = [
   '',
 ];
 
-type Row = Pick<Api<never>, 'key' | 'authorise'>;
+type Row = Pick<Api<never>, 'key' | 'authorize'>;
 
 /** A sentence for each API whose requests would be answered without the check of a permission that they need. */
 export function apisWithoutCheck(): string[] {
@@ -34,15 +34,15 @@ export function apisWithoutCheck(): string[] {
   for (const api of [...brokerApis, ...controllerApis]) {
     const lack = lackOfCheck(api);
     if (lack !== null) complain(api.key, lack);
-    else if (api.authorise === 'atController' && !served.has(api.key)) {
+    else if (api.authorize === 'atController' && !served.has(api.key)) {
       complain(api.key, 'is left to the controller, which does not have it: add it to engine/controller/api-calls.ts');
     }
   }
-  for (const { name, authorise } of privateApis) {
-    if (authorise.needs.length === 0) found.push(`${name} needs no permission`);
+  for (const { name, authorize } of privateApis) {
+    if (authorize.needs.length === 0) found.push(`${name} needs no permission`);
   }
-  for (const { key, authorise } of decidedApis) {
-    if (authorise.needs.length > 0 && authorise.check === unchecked) {
+  for (const { key, authorize } of decidedApis) {
+    if (authorize.needs.length > 0 && authorize.check === unchecked) {
       complain(key, 'needs a permission that the controller does not check: use `checkedBy(…)` in its row');
     }
   }
@@ -50,10 +50,10 @@ export function apisWithoutCheck(): string[] {
 }
 
 export function renderApisPage(): string {
-  const atController = new Map(controllerApis.map(({ key, authorise }) => [key, authorise]));
+  const atController = new Map(controllerApis.map(({ key, authorize }) => [key, authorize]));
   const brokerRows = brokerApis.map((api) => {
-    const { key, authorise } = api;
-    return { ...api, authorise: authorise === 'atController' ? (atController.get(key) ?? authorise) : authorise };
+    const { key, authorize } = api;
+    return { ...api, authorize: authorize === 'atController' ? (atController.get(key) ?? authorize) : authorize };
   });
   return [
     ...introduction,
@@ -73,18 +73,18 @@ function section(
 ): string[] {
   const rows = table
     .toSorted((a, b) => a.key - b.key)
-    .map(({ key, authorise }) => {
+    .map(({ key, authorize }) => {
       const api = apiRow(key)!;
       const [from, to] = [api[lowest], api[highest]];
-      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${needsOf(authorise)} |`;
+      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${needsOf(authorize)} |`;
     });
   return [`## ${title}`, '', '| key | API | versions | needs |', '| ---: | --- | --- | --- |', ...rows, ''];
 }
 
 function privateApisSection(): string[] {
   const rows = privateApis.map(
-    ({ name, carrierKey, authorise, about }) =>
-      `| ${name} | ${apiRow(carrierKey)!.name} | ${needsOf(authorise)} | ${about} |`,
+    ({ name, carrierKey, authorize, about }) =>
+      `| ${name} | ${apiRow(carrierKey)!.name} | ${needsOf(authorize)} | ${about} |`,
   );
   return [
     "## Millrace's private APIs",
@@ -110,7 +110,7 @@ function extensionsSection(table: readonly Row[]): string[] {
             ? table.find((each) => each.key === key)
             : privateApis.find((each) => each.name === privateApi && each.carrierKey === key);
         if (row === undefined) throw new Error(`${name}: no table has the API of the extension ${field.name}`);
-        const needs = kind === 'request' ? needsOf(row.authorise) : '';
+        const needs = kind === 'request' ? needsOf(row.authorize) : '';
         const api = privateApi ?? apiRow(key!)!.name;
         return `| ${name} | \`${field.name}\` | 0x${tag.toString(16)} | ${api} | ${needs} | ${about} |`;
       }),
@@ -128,10 +128,10 @@ function extensionsSection(table: readonly Row[]): string[] {
   ];
 }
 
-function needsOf(authorise: Row['authorise']): string {
-  if (authorise === 'atController') return 'checked by the controller';
-  if (authorise.needs.length === 0) return 'nothing';
-  return authorise.needs
+function needsOf(authorize: Row['authorize']): string {
+  if (authorize === 'atController') return 'checked by the controller';
+  if (authorize.needs.length === 0) return 'nothing';
+  return authorize.needs
     .map(({ operation, resource, when }) => `${operation} on ${resource}${when === undefined ? '' : ` (${when})`}`)
     .join('; ');
 }

@@ -59,9 +59,9 @@ function checkTags(message: Message, name: string, fields: Field[], context: Ver
 
 /** Fewest bytes of the struct in any version of `context`; at least 1, or arrays of it could not be bounded. */
 function minBytesOver(message: Message, fields: Field[], context: VersionRange): number {
-  let least = Number.POSITIVE_INFINITY;
-  for (let v = context.lowest; v <= context.highest; v++) least = Math.min(least, structBytes(message, fields, v));
-  return least;
+  let min = Number.POSITIVE_INFINITY;
+  for (let v = context.lowest; v <= context.highest; v++) min = Math.min(min, structBytes(message, fields, v));
+  return min;
 }
 
 function structBytes(message: Message, fields: Field[], version: number): number {

@@ -20,7 +20,7 @@ import { packagesBesideBundle, packedManifest } from '../packed-manifest.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { lockedPackages, sbomOf } from './sbom.ts';
 import { stripProgram } from './strip-program.ts';
-import { ownProcessor, type Processor, type TargetPackages, targetPackages } from './target-packages.ts';
+import { ownCpu, type Processor, type TargetPackages, targetPackages } from './target-packages.ts';
 
 /** Where bin/run-node.sh looks for Node first. */
 export const nodeInInstallation = 'node_modules/.bin/node';
@@ -100,4 +100,4 @@ export function openFolders(folder: string): void {
   }
 }
 
-if (import.meta.main) makeInstallation(resolve(process.argv[2]), ownProcessor());
+if (import.meta.main) makeInstallation(resolve(process.argv[2]), ownCpu());

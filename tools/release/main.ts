@@ -17,7 +17,7 @@ import { makeInstallation } from './installation.ts';
 import { notesOf } from './notes.ts';
 import { runProgram } from './run-program.ts';
 import { makeSingleFile } from './single-file.ts';
-import { manifest, ownProcessor, type Processor, processors } from './target-packages.ts';
+import { manifest, ownCpu, type Processor, processors } from './target-packages.ts';
 
 const folder = join(repositoryRoot, 'release');
 const { version } = manifest;
@@ -85,7 +85,7 @@ function makeFilesFor(processor: Processor, installation: string): void {
 
 /** The Dockerfile runs programs of the image, so it is built for this machine's processor only. */
 function makeImageFile(scratch: string, systemImage: string | undefined): void {
-  const processor = ownProcessor();
+  const processor = ownCpu();
   say(`Making the image for ${processor} …`);
   const [storage, archive] = [join(scratch, 'images'), join(scratch, 'image.tar')];
   const buildArguments = systemImage === undefined ? {} : { SYSTEM_IMAGE: systemImage };

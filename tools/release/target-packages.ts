@@ -15,7 +15,7 @@ export const manifest: {
   readonly devDependencies: { readonly node: string };
 } = JSON.parse(readSource('package.json'));
 
-export function ownProcessor(): Processor {
+export function ownCpu(): Processor {
   if (process.arch === 'x64' || process.arch === 'arm64') return process.arch;
   throw new Error(`there is no release for the processor ${process.arch}`);
 }

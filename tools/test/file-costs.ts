@@ -9,24 +9,22 @@ import type { Outcome } from './outcome.ts';
 
 export interface FileCost {
   readonly wallSeconds: number;
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
 }
 
 export type FileCosts = ReadonlyMap<string, FileCost>;
 
 const path = join(import.meta.dirname, 'file-costs.json');
 /** Below this a unit test is not worth a line. */
-const leastWallSeconds = 2;
+const minWallSeconds = 2;
 /** A unit test without a line. */
-const quickCost: FileCost = { wallSeconds: 0.6, processorSeconds: 0.6 };
+const quickCost: FileCost = { wallSeconds: 0.6, cpuSeconds: 0.6 };
 /** Another new file: most start a node or two. */
-const newCost: FileCost = { wallSeconds: 8, processorSeconds: 5 };
+const newCost: FileCost = { wallSeconds: 8, cpuSeconds: 5 };
 
 export function readFileCosts(): FileCosts {
   const rows = JSON.parse(readFileSync(path, 'utf8')) as Record<string, readonly [number, number]>;
-  return new Map(
-    Object.entries(rows).map(([file, [wallSeconds, processorSeconds]]) => [file, { wallSeconds, processorSeconds }]),
-  );
+  return new Map(Object.entries(rows).map(([file, [wallSeconds, cpuSeconds]]) => [file, { wallSeconds, cpuSeconds }]));
 }
 
 /** What the table says, or a guess for a file that it does not know. */
@@ -43,11 +41,11 @@ export function writeFileCosts(outcomes: readonly Outcome[]): void {
   const costs = new Map<string, FileCost>(readFileCosts());
   for (const outcome of outcomes) costs.set(outcome.file, outcome);
   const rows = [...costs]
-    .filter(([file, { wallSeconds }]) => wallSeconds >= leastWallSeconds || !isUnitTest(file))
+    .filter(([file, { wallSeconds }]) => wallSeconds >= minWallSeconds || !isUnitTest(file))
     .filter(([file]) => existsSync(join(repositoryRoot, file)))
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([file, { wallSeconds, processorSeconds }]) => {
-      return `  ${JSON.stringify(file)}: [${wallSeconds.toFixed(1)}, ${processorSeconds.toFixed(1)}]`;
+    .map(([file, { wallSeconds, cpuSeconds }]) => {
+      return `  ${JSON.stringify(file)}: [${wallSeconds.toFixed(1)}, ${cpuSeconds.toFixed(1)}]`;
     });
   writeFileSync(path, `{\n${rows.join(',\n')}\n}\n`);
 }

@@ -77,13 +77,11 @@ function hasLongForm(file: string): boolean {
 /** Where the time of a long run went. */
 function nameSlowest(outcomes: readonly Outcome[]): void {
   const slowest = [...outcomes].sort((a, b) => b.wallSeconds - a.wallSeconds).slice(0, slowestNamed);
-  const lines = slowest.map(({ file, wallSeconds, processorSeconds }) => {
-    return `${wallSeconds.toFixed(1).padStart(7)} s ${processorSeconds.toFixed(1).padStart(7)} s  ${file}\n`;
+  const lines = slowest.map(({ file, wallSeconds, cpuSeconds }) => {
+    return `${wallSeconds.toFixed(1).padStart(7)} s ${cpuSeconds.toFixed(1).padStart(7)} s  ${file}\n`;
   });
-  const processorSeconds = outcomes.reduce((sum, outcome) => sum + outcome.processorSeconds, 0);
-  process.stdout.write(
-    `\nThe slowest files, and the processor time they took (${processorSeconds.toFixed(0)} s in all):\n`,
-  );
+  const cpuSeconds = outcomes.reduce((sum, outcome) => sum + outcome.cpuSeconds, 0);
+  process.stdout.write(`\nThe slowest files, and the processor time they took (${cpuSeconds.toFixed(0)} s in all):\n`);
   process.stdout.write(lines.join(''));
 }
 

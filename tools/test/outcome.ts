@@ -13,7 +13,7 @@ export interface Outcome {
   /** From the start of the file's process to its end. */
   readonly wallSeconds: number;
   /** Of the file's process and of those that it started and saw end; 0 where the system does not tell. */
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
 }
 
 /** Events of the run around the file; those of its tests name the file. */

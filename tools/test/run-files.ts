@@ -23,9 +23,9 @@ export async function runFiles(schedule: Schedule): Promise<readonly Outcome[]> 
   const report = new spec();
   report.pipe(process.stdout, { end: false });
   const lanes = new Set<Promise<void>>();
-  const idleProcessors = idleMeter();
+  const idleCores = idleMeter();
   for (;;) {
-    for (const file of schedule.take(idleProcessors())) {
+    for (const file of schedule.take(idleCores())) {
       const lane = runFile(file, report).then((outcome) => {
         outcomes.push(outcome);
         schedule.ended();
@@ -65,9 +65,9 @@ async function runFile(file: string, report: NodeJS.WritableStream): Promise<Out
     execArgv: ['--disable-warning=ExperimentalWarning'],
   });
   for await (const event of stream as AsyncIterable<TestEvent>) events.push(event);
-  const processorSeconds = processorSecondsOfChildren();
+  const cpuSeconds = cpuSecondsOfChildren();
   for (const event of events) if (!isOfRun(event)) report.write(event as unknown as string);
-  return { file, ...readOutcome(events), wallSeconds: (performance.now() - startedAtMs) / 1000, processorSeconds };
+  return { file, ...readOutcome(events), wallSeconds: (performance.now() - startedAtMs) / 1000, cpuSeconds };
 }
 
 let countedTicks = 0;
@@ -76,7 +76,7 @@ let countedTicks = 0;
  * Processor time of the processes that have ended since the last call: Linux adds it up. It is asked when a file's process
  * has just ended, so it is that file's, with rare mistakes when two end at once.
  */
-function processorSecondsOfChildren(): number {
+function cpuSecondsOfChildren(): number {
   if (process.platform !== 'linux') return 0;
   // The name of the program, in brackets, may hold anything.
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');

@@ -2,11 +2,11 @@
 import type { FileCosts } from './file-costs.ts';
 
 /** So much of a processor must be idle before one more file starts. */
-const leastIdleProcessors = 0.5;
+const minIdleCores = 0.5;
 
 export class Schedule {
   private readonly processors: number;
-  private readonly mostAtOnce: number;
+  private readonly maxConcurrent: number;
   private readonly waiting: string[];
   private runningCount = 0;
 
@@ -14,9 +14,9 @@ export class Schedule {
    * @param processors how many there are to keep busy
    * @param mostAtOnce files that only wait still need memory, ports and a prompt answer now and then
    */
-  constructor(files: readonly string[], costs: FileCosts, processors: number, mostAtOnce = 2 * processors) {
+  constructor(files: readonly string[], costs: FileCosts, processors: number, maxConcurrent = 2 * processors) {
     this.processors = processors;
-    this.mostAtOnce = mostAtOnce;
+    this.maxConcurrent = maxConcurrent;
     const wallSeconds = (file: string): number => costs.get(file)?.wallSeconds ?? 0;
     this.waiting = [...files].sort((a, b) => wallSeconds(b) - wallSeconds(a));
   }
@@ -27,9 +27,9 @@ export class Schedule {
    *
    * @param idleProcessors how many were idle of late
    */
-  take(idleProcessors: number): readonly string[] {
-    const wanted = Math.max(this.processors, this.runningCount + (idleProcessors >= leastIdleProcessors ? 1 : 0));
-    const files = this.waiting.splice(0, Math.min(wanted, this.mostAtOnce) - this.runningCount);
+  take(idleCores: number): readonly string[] {
+    const wanted = Math.max(this.processors, this.runningCount + (idleCores >= minIdleCores ? 1 : 0));
+    const files = this.waiting.splice(0, Math.min(wanted, this.maxConcurrent) - this.runningCount);
     this.runningCount += files.length;
     return files;
   }

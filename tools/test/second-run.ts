@@ -5,12 +5,12 @@
 import type { Counts, Outcome } from './outcome.ts';
 
 /** More files than this don't fail by chance. */
-const mostFiles = 3;
+const maxFiles = 3;
 
 /** The files to run again; none where all is well, or too much is not. */
 export function filesToRunAgain(outcomes: readonly Outcome[]): readonly string[] {
   const failed = outcomes.filter(({ failures }) => failures.length > 0).map(({ file }) => file);
-  return failed.length <= mostFiles ? failed : [];
+  return failed.length <= maxFiles ? failed : [];
 }
 
 /** Totals in the form of node:test's own. */

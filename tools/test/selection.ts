@@ -17,7 +17,7 @@ export const alwaysShort: ReadonlySet<string> = new Set([
   'test/simulation/seeds-first.test.ts',
 ]);
 const shortRunSeconds = 300;
-const shortRunProcessors = 2;
+const shortRunCores = 2;
 /** Processors wait now and then: for the last files, and for files that wait themselves. */
 const shareOfTimeUsed = 0.85;
 /** The table of costs comes from a quick machine; the short run stays short on one with two thirds of its speed. */
@@ -31,13 +31,13 @@ export interface Selection {
 }
 
 export function selectFiles(files: readonly string[], needing: ReadonlySet<string>, costs: FileCosts): Selection {
-  const processorSeconds = (file: string): number => costOf(file, costs).processorSeconds;
-  const rank = (file: string): number => (alwaysShort.has(file) ? 0 : processorSeconds(file));
+  const cpuSeconds = (file: string): number => costOf(file, costs).cpuSeconds;
+  const rank = (file: string): number => (alwaysShort.has(file) ? 0 : cpuSeconds(file));
   const short = new Set<string>();
-  let free = (shortRunSeconds * shortRunProcessors * shareOfTimeUsed) / slowerMachine;
+  let free = (shortRunSeconds * shortRunCores * shareOfTimeUsed) / slowerMachine;
   const own = files.filter((file) => !needing.has(file));
   for (const file of own.toSorted((a, b) => rank(a) - rank(b))) {
-    free -= processorSeconds(file);
+    free -= cpuSeconds(file);
     if (free < 0) break;
     short.add(file);
   }
@@ -65,8 +65,8 @@ export function filesNeedingPrograms(): ReadonlySet<string> {
 /** How many minutes the files take together, by the table of costs. */
 export function expectedMinutes(files: readonly string[], costs: FileCosts, processors: number): number {
   const each = files.map((file) => costOf(file, costs));
-  const processorSeconds = each.reduce((sum, cost) => sum + cost.processorSeconds, 0);
+  const cpuSeconds = each.reduce((sum, cost) => sum + cost.cpuSeconds, 0);
   const longestSeconds = Math.max(0, ...each.map(({ wallSeconds }) => wallSeconds));
-  const seconds = Math.max(processorSeconds / processors / shareOfTimeUsed, longestSeconds);
+  const seconds = Math.max(cpuSeconds / processors / shareOfTimeUsed, longestSeconds);
   return Math.max(1, Math.round(seconds / 60));
 }

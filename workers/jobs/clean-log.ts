@@ -42,14 +42,14 @@ export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningR
     operationsInFlight: 1,
   });
   let isStopped = false;
-  let answered: ((verdict: ReplaceVerdict) => void) | undefined;
+  let onResponse: ((verdict: ReplaceVerdict) => void) | undefined;
   port.on('message', (order: CleaningOrder) => {
     if (order.kind === 'stop') isStopped = true;
-    else answered?.(order.verdict);
+    else onResponse?.(order.verdict);
   });
   const replace = (cleaned: CleanedSegment): Promise<ReplaceVerdict> =>
     new Promise((resolve) => {
-      answered = resolve;
+      onResponse = resolve;
       port.postMessage(cleaned);
     });
   const throttle = new CleanerThrottle(systemClock, request.bytesPerSecond);

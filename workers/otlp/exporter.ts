@@ -12,7 +12,7 @@ export interface ExporterOptions extends OtlpSettings, Omit<OtlpOrigin, 'nowMs'>
   warn(reason: string): void;
 }
 
-const answerWaitMs = 10_000;
+const responseWaitMs = 10_000;
 
 /**
  * Sends all metrics over OTLP/HTTP, again and again until `signal` is aborted. A failed export is not repeated: the
@@ -41,7 +41,7 @@ async function send(request: Uint8Array, { url, headers, signal }: ExporterOptio
       body: gzipSync(request, { level: 1 }),
       // Headers may be secret, and are meant for this address only.
       redirect: 'manual',
-      signal: AbortSignal.any([signal, AbortSignal.timeout(answerWaitMs)]),
+      signal: AbortSignal.any([signal, AbortSignal.timeout(responseWaitMs)]),
     });
     await response.body?.cancel();
     return response.ok ? null : `the collector answered with status ${response.status}`;

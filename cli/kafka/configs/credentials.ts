@@ -34,14 +34,12 @@ function readCredential(name: string, text: string): NewCredential {
   const parsed = /^(?:iterations=(\d+),)?password=(.*)$/s.exec(text);
   if (parsed === null) throw new OptionError(`Invalid credential property ${name.replaceAll('-', '_')}=${text}`);
   const [, countText, password = ''] = parsed;
-  const count = countText === undefined ? scramIterations.least : Number(countText);
-  if (count < scramIterations.least) {
-    throw new OptionError(`Iterations ${count} is less than the minimum ${scramIterations.least} required for ${name}`);
+  const count = countText === undefined ? scramIterations.min : Number(countText);
+  if (count < scramIterations.min) {
+    throw new OptionError(`Iterations ${count} is less than the minimum ${scramIterations.min} required for ${name}`);
   }
-  if (count > scramIterations.most) {
-    throw new OptionError(
-      `Iterations ${count} is greater than the maximum ${scramIterations.most} allowed for ${name}`,
-    );
+  if (count > scramIterations.max) {
+    throw new OptionError(`Iterations ${count} is greater than the maximum ${scramIterations.max} allowed for ${name}`);
   }
   return { mechanism: scramMechanism(name)!, password, iterations: count };
 }

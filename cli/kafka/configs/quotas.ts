@@ -45,9 +45,9 @@ async function readQuotas(client: Client, entities: readonly Entity[]): Promise<
     matchType: name === undefined ? match.any : name === '' ? match.default : match.name,
     match: name || null,
   }));
-  const answer = await client.call(apiKey.DescribeClientQuotas, { components, strict: true });
-  refuseError(answer.errorCode, 'DescribeClientQuotas', answer.errorMessage);
-  return answer.entries ?? [];
+  const response = await client.call(apiKey.DescribeClientQuotas, { components, strict: true });
+  refuseError(response.errorCode, 'DescribeClientQuotas', response.errorMessage);
+  return response.entries ?? [];
 }
 
 /** Throws OptionError or KafkaError. */
@@ -70,6 +70,6 @@ export async function alterQuotas(
   }
   const entity = entities.map(({ type, name }) => ({ entityType: protocolName(type), entityName: name || null }));
   const ops = [...added, ...remove.map((key) => ({ key, value: 0, remove: true }))];
-  const answer = await client.call(apiKey.AlterClientQuotas, { entries: [{ entity, ops }] }, { controller: true });
-  for (const each of answer.entries) refuseError(each.errorCode, 'AlterClientQuotas', each.errorMessage);
+  const response = await client.call(apiKey.AlterClientQuotas, { entries: [{ entity, ops }] }, { controller: true });
+  for (const each of response.entries) refuseError(each.errorCode, 'AlterClientQuotas', each.errorMessage);
 }

@@ -93,9 +93,9 @@ async function existing(client: Client, kind: Kind, type: ResourceType): Promise
   if (type === 'topics') return client.admin.topics();
   if (type === 'brokers') return (await client.admin.nodes()).sort((a, b) => a - b).map(String);
   if (type === 'broker-loggers') return [];
-  const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [kind.type] });
-  refuseError(answer.errorCode, 'ListConfigResources');
-  const names = answer.configResources.map(({ resourceName }) => resourceName);
+  const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [kind.type] });
+  refuseError(response.errorCode, 'ListConfigResources');
+  const names = response.configResources.map(({ resourceName }) => resourceName);
   return (type === 'groups' ? [...new Set([...names, ...(await groupIds(client))])] : names).sort();
 }
 

@@ -51,20 +51,21 @@ interface Outcome {
 
 export async function deleteOffsets(client: Client, group: string, topics: readonly string[], say: Say): Promise<void> {
   const { partitions, missing } = await findPartitions(client, topics);
-  let refusal: number = errorCode.NONE;
+  let groupError: number = errorCode.NONE;
   let deleted: DeletedOffset[] = [];
   try {
     if (partitions.length > 0) deleted = await deleteGroupOffsets(client, group, partitions);
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
-    refusal = error.code;
+    groupError = error.code;
   }
   const codes = new Map(deleted.map((each) => [partitionName(each), each.errorCode]));
   const outcomes: Outcome[] = [
-    ...partitions.map((each) => ({ ...each, code: codes.get(partitionName(each)) ?? refusal })),
+    ...partitions.map((each) => ({ ...each, code: codes.get(partitionName(each)) ?? groupError })),
     ...missing.map((topic) => ({ topic, partition: null, code: errorCode.UNKNOWN_TOPIC_OR_PARTITION })),
   ];
-  const code = refusal === errorCode.NONE ? (deleted.find((each) => each.errorCode !== 0)?.errorCode ?? 0) : refusal;
+  const code =
+    groupError === errorCode.NONE ? (deleted.find((each) => each.errorCode !== 0)?.errorCode ?? 0) : groupError;
   if (code === errorCode.NONE) say(`Request succeeded for deleting offsets from group ${group}.`);
   else if (ofPartitions.has(code)) {
     say('\nError: Encountered some partition-level error, see the follow-up details.');

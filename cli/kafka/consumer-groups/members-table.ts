@@ -5,7 +5,7 @@ import { absent, columnWidth, tableRow } from './table.ts';
 
 interface Column {
   readonly title: string;
-  readonly least: number;
+  readonly min: number;
   readonly cell: (member: GroupMemberDescription) => string;
 }
 
@@ -15,18 +15,18 @@ export function membersTable({ group, members, targetEpoch }: GroupDescription, 
   // Members of both protocols are in the group while it moves from the older one to the newer.
   const isMixed = [true, false].every((kind) => members.some(({ isUpgraded }) => isUpgraded === kind));
   const columns: readonly Column[] = [
-    { title: 'GROUP', least: 15, cell: () => group },
-    { title: 'CONSUMER-ID', least: 15, cell: ({ memberId }) => memberId },
-    ...(hasInstances ? [{ title: 'GROUP-INSTANCE-ID', least: 17, cell: instance }] : []),
-    { title: 'HOST', least: 15, cell: ({ clientHost }) => clientHost },
-    { title: 'CLIENT-ID', least: 15, cell: ({ clientId }) => clientId },
-    { title: '#PARTITIONS', least: 15, cell: ({ assignment }) => String(assignment.length) },
+    { title: 'GROUP', min: 15, cell: () => group },
+    { title: 'CONSUMER-ID', min: 15, cell: ({ memberId }) => memberId },
+    ...(hasInstances ? [{ title: 'GROUP-INSTANCE-ID', min: 17, cell: instance }] : []),
+    { title: 'HOST', min: 15, cell: ({ clientHost }) => clientHost },
+    { title: 'CLIENT-ID', min: 15, cell: ({ clientId }) => clientId },
+    { title: '#PARTITIONS', min: 15, cell: ({ assignment }) => String(assignment.length) },
     ...(isVerbose ? verboseColumns(targetEpoch) : []),
     ...(isVerbose && isMixed ? [upgradedColumn] : []),
   ];
   // Without members Apache Kafka has no group to measure either.
   const widths = columns.map((column) =>
-    column === upgradedColumn ? 0 : columnWidth(members.map(column.cell), column.least),
+    column === upgradedColumn ? 0 : columnWidth(members.map(column.cell), column.min),
   );
   const titles = columns.map(({ title }) => title);
   const lines = [titles, ...members.map((member) => columns.map(({ cell }) => cell(member)))];
@@ -37,12 +37,12 @@ export function membersTable({ group, members, targetEpoch }: GroupDescription, 
 const instance: Column['cell'] = ({ instanceId }) => instanceId ?? '';
 
 const verboseColumns = (targetEpoch: number | null): readonly Column[] => [
-  { title: 'CURRENT-EPOCH', least: 15, cell: ({ epoch }) => String(epoch ?? absent) },
-  { title: 'CURRENT-ASSIGNMENT', least: 20, cell: ({ assignment }) => assignmentText(assignment) },
-  { title: 'TARGET-EPOCH', least: 15, cell: () => String(targetEpoch ?? absent) },
-  { title: 'TARGET-ASSIGNMENT', least: 20, cell: ({ targetAssignment }) => assignmentText(targetAssignment) },
+  { title: 'CURRENT-EPOCH', min: 15, cell: ({ epoch }) => String(epoch ?? absent) },
+  { title: 'CURRENT-ASSIGNMENT', min: 20, cell: ({ assignment }) => assignmentText(assignment) },
+  { title: 'TARGET-EPOCH', min: 15, cell: () => String(targetEpoch ?? absent) },
+  { title: 'TARGET-ASSIGNMENT', min: 20, cell: ({ targetAssignment }) => assignmentText(targetAssignment) },
 ];
-const upgradedColumn: Column = { title: 'UPGRADED', least: 0, cell: ({ isUpgraded }) => String(isUpgraded ?? absent) };
+const upgradedColumn: Column = { title: 'UPGRADED', min: 0, cell: ({ isUpgraded }) => String(isUpgraded ?? absent) };
 
 /** `orders:0,1;bills:2` */
 export function assignmentText(partitions: readonly TopicPartition[]): string {

@@ -4,8 +4,8 @@ export function tableRow(cells: readonly (string | number)[], widths: readonly n
 }
 
 /** The longest cell of a column, or `least`. */
-export function columnWidth(cells: Iterable<string>, least = 15): number {
-  let width = least;
+export function columnWidth(cells: Iterable<string>, min = 15): number {
+  let width = min;
   for (const cell of cells) width = Math.max(width, cell.length);
   return width;
 }

@@ -19,7 +19,7 @@ export interface SharePerfOptions extends Measure {
 }
 
 /** No broker lets a share group have more members. */
-const mostConsumers = 1000;
+const maxConsumers = 1000;
 
 const program: OptionProgram = {
   summary: 'Measure how fast a share group reads and accepts the records of a topic.',
@@ -43,7 +43,7 @@ export function parseSharePerfOptions(parameters: readonly string[], say: (line:
   const { properties, ...measure } = measureOf(parsed, say);
   properties.set('fetch.max.bytes', String(parsed.integer('fetch-size') ?? 1024 * 1024));
   const count = parsed.integer('threads') ?? 1;
-  if (count < 1 || count > mostConsumers) throw new OptionError(`--threads must be from 1 to ${mostConsumers}`);
+  if (count < 1 || count > maxConsumers) throw new OptionError(`--threads must be from 1 to ${maxConsumers}`);
   const clientId = properties.get('client.id') ?? 'perf-share-consumer-client';
   return {
     ...measure,

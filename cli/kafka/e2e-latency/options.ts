@@ -91,9 +91,9 @@ export function parseLatencyOptions(parameters: readonly string[], say: (line: s
   };
 }
 
-function size(parsed: ParsedOptions, name: string, least = 0): number {
+function size(parsed: ParsedOptions, name: string, min = 0): number {
   const value = parsed.integer(name) ?? 0;
-  if (value >= least) return value;
-  const nullable = least < 0 ? ' or -1 for null header value' : '';
+  if (value >= min) return value;
+  const nullable = min < 0 ? ' or -1 for null header value' : '';
   throw new OptionError(`Value for --${name} must be a non-negative integer${nullable}.`);
 }

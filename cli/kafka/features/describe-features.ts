@@ -7,11 +7,11 @@ import { kafkaVersion } from '../../kit/option-program.ts';
 /** A line for each feature that the node supports. Throws KafkaError. */
 export async function featureLines(client: Client, node: number | undefined): Promise<string[]> {
   const request = { clientSoftwareName: 'millrace', clientSoftwareVersion: kafkaVersion };
-  const answer = await client.call(apiKey.ApiVersions, request, node === undefined ? {} : { node });
-  refuseError(answer.errorCode, 'ApiVersions');
-  const epoch = answer.finalizedFeaturesEpoch < 0n ? '-' : String(answer.finalizedFeaturesEpoch);
-  const finalized = new Map(answer.finalizedFeatures.map((each) => [each.name, each.maxVersionLevel]));
-  return [...answer.supportedFeatures]
+  const response = await client.call(apiKey.ApiVersions, request, node === undefined ? {} : { node });
+  refuseError(response.errorCode, 'ApiVersions');
+  const epoch = response.finalizedFeaturesEpoch < 0n ? '-' : String(response.finalizedFeaturesEpoch);
+  const finalized = new Map(response.finalizedFeatures.map((each) => [each.name, each.maxVersionLevel]));
+  return [...response.supportedFeatures]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, minVersion, maxVersion }) =>
       [

@@ -57,22 +57,22 @@ export async function updateFeatures(
     return { feature, maxVersionLevel, upgradeType: type };
   });
   const request = { timeoutMs, featureUpdates, validateOnly: flags.isDryRun };
-  const answer = await client.call(apiKey.UpdateFeatures, request, { controller: true, timeoutMs });
+  const response = await client.call(apiKey.UpdateFeatures, request, { controller: true, timeoutMs });
   let failureCount = 0;
   for (const [name, level] of [...levels].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const refusal = refusalOf(answer, name);
-    if (refusal !== null) failureCount++;
+    const error = errorOf(response, name);
+    if (error !== null) failureCount++;
     say(
-      refusal === null
+      error === null
         ? success(change, name, level, flags.isDryRun)
-        : failure(change, name, level, flags.isDryRun, refusal),
+        : failure(change, name, level, flags.isDryRun, error),
     );
   }
   if (failureCount > 0) throw new CommandError(`${failureCount} out of ${levels.size} operation(s) failed.`);
 }
 
 /** Newer versions answer once for all features. */
-function refusalOf({ errorCode, errorMessage: text, results }: UpdateFeaturesResponse, name: string): string | null {
+function errorOf({ errorCode, errorMessage: text, results }: UpdateFeaturesResponse, name: string): string | null {
   const own = results.find(({ feature }) => feature === name);
   const [code, said] = errorCode !== 0 || own === undefined ? [errorCode, text] : [own.errorCode, own.errorMessage];
   return code === 0 ? null : (said ?? errorMessage(code));

@@ -19,14 +19,14 @@ interface Quorum extends Partition {
 /** Throws KafkaError, or CommandError without a leader. */
 async function readQuorum(client: Client): Promise<Quorum> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
-  const answer = await client.call(apiKey.DescribeQuorum, { topics }, { controller: true });
-  refuseError(answer.errorCode, 'DescribeQuorum', answer.errorMessage);
-  const partition = answer.topics[0]?.partitions[0];
+  const response = await client.call(apiKey.DescribeQuorum, { topics }, { controller: true });
+  refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+  const partition = response.topics[0]?.partitions[0];
   if (partition === undefined) throw new CommandError('the answer says nothing about the quorum');
   refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const leader = partition.currentVoters.find(({ replicaId }) => replicaId === partition.leaderId);
   if (leader === undefined) throw new CommandError('the quorum has no leader at present');
-  return { ...partition, leader, nodes: answer.nodes };
+  return { ...partition, leader, nodes: response.nodes };
 }
 
 /** `describe --status` */
@@ -34,7 +34,7 @@ export async function statusText(client: Client, servers: Servers): Promise<stri
   const quorum = await readQuorum(client);
   const { clusterId } = await describeCluster(client, servers);
   const { leader, currentVoters } = quorum;
-  const slowest = currentVoters.reduce((least, each) => (each.logEndOffset < least.logEndOffset ? each : least));
+  const slowest = currentVoters.reduce((min, each) => (each.logEndOffset < min.logEndOffset ? each : min));
   const rows = {
     ClusterId: clusterId,
     LeaderId: quorum.leaderId,

@@ -13,12 +13,12 @@ export function* columns(names: readonly string[], width: number | null): Genera
 }
 
 const gap = 2;
-const leastWidth = 4;
+const minWidth = 4;
 
 /** The widths of the columns, of which there are at least one. */
 function bestWidths(names: readonly string[], width: number): number[] {
-  const most = Math.min(names.length, Math.floor(width / leastWidth));
-  for (let count = most; count > 1; count--) {
+  const max = Math.min(names.length, Math.floor(width / minWidth));
+  for (let count = max; count > 1; count--) {
     const lineCount = Math.ceil(names.length / count);
     const widths: number[] = [];
     for (let at = 0; at < names.length; at += lineCount) {

@@ -33,7 +33,7 @@ export interface ReadMetadata {
 }
 
 /** More would help nobody. */
-const mostProblems = 20;
+const maxProblems = 20;
 
 /** Everything that the files say, in their order. Throws CommandError. */
 export async function readMetadata(sources: readonly MetadataSource[]): Promise<ReadMetadata> {
@@ -138,7 +138,7 @@ class MetadataReading implements ReadMetadata {
   }
 
   private report(problem: string): void {
-    if (this.problems.length < mostProblems) this.problems.push(problem);
-    else if (this.problems.length === mostProblems) this.problems.push('and more');
+    if (this.problems.length < maxProblems) this.problems.push(problem);
+    else if (this.problems.length === maxProblems) this.problems.push('and more');
   }
 }

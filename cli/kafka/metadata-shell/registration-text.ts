@@ -42,9 +42,9 @@ function endpointText({ name, securityProtocol, host, port }: Endpoint): string 
   return `Endpoint(listenerName='${name}', securityProtocol=${protocols[securityProtocol]}, host='${host}', port=${port})`;
 }
 
-function rangeText({ name, minSupportedVersion: least, maxSupportedVersion: most }: SupportedRange): string {
-  if (least === most) return `${name}: ${least}`;
-  return `${name}: ${most === unbounded ? `${least}+` : `${least}-${most}`}`;
+function rangeText({ name, minSupportedVersion: min, maxSupportedVersion: max }: SupportedRange): string {
+  if (min === max) return `${name}: ${min}`;
+  return `${name}: ${max === unbounded ? `${min}+` : `${min}-${max}`}`;
 }
 
 function byName<T extends { readonly name: string }>(all: readonly T[]): T[] {

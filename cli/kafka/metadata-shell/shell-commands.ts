@@ -18,8 +18,8 @@ interface ShellCommand {
   readonly summary: string;
   /** As the usage names them. */
   readonly words: string;
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
   /** Makes sense only where more commands follow. */
   readonly isForSession?: true;
   run(session: ShellSession, words: readonly string[]): Iterable<string>;
@@ -29,43 +29,43 @@ export const shellCommands: Readonly<Record<string, ShellCommand>> = {
   cat: {
     summary: 'Show what files hold.',
     words: 'targets [targets ...]',
-    least: 1,
-    most: Number.POSITIVE_INFINITY,
+    min: 1,
+    max: Number.POSITIVE_INFINITY,
     run: cat,
   },
-  cd: { summary: 'Go to a directory.', words: '[target]', least: 0, most: 1, isForSession: true, run: changeDirectory },
-  exit: { summary: 'Leave the shell.', words: '', least: 0, most: 0, isForSession: true, run: () => [] },
+  cd: { summary: 'Go to a directory.', words: '[target]', min: 0, max: 1, isForSession: true, run: changeDirectory },
+  exit: { summary: 'Leave the shell.', words: '', min: 0, max: 0, isForSession: true, run: () => [] },
   find: {
     summary: 'List everything below directories.',
     words: '[paths ...]',
-    least: 0,
-    most: Number.POSITIVE_INFINITY,
+    min: 0,
+    max: Number.POSITIVE_INFINITY,
     run: findAll,
   },
-  help: { summary: 'List the commands.', words: '', least: 0, most: 0, isForSession: true, run: help },
+  help: { summary: 'List the commands.', words: '', min: 0, max: 0, isForSession: true, run: help },
   history: {
     summary: 'Show the last lines that were typed.',
     words: '[numEntriesToShow]',
-    least: 0,
-    most: 1,
+    min: 0,
+    max: 1,
     isForSession: true,
     run: history,
   },
-  ls: { summary: 'List directories.', words: '[targets ...]', least: 0, most: Number.POSITIVE_INFINITY, run: list },
-  man: { summary: 'Explain a command.', words: 'cmd', least: 1, most: 1, isForSession: true, run: manual },
+  ls: { summary: 'List directories.', words: '[targets ...]', min: 0, max: Number.POSITIVE_INFINITY, run: list },
+  man: { summary: 'Explain a command.', words: 'cmd', min: 1, max: 1, isForSession: true, run: manual },
   pwd: {
     summary: 'Tell the directory.',
     words: '',
-    least: 0,
-    most: 0,
+    min: 0,
+    max: 0,
     isForSession: true,
     run: ({ directory }) => [`/${directory.join('/')}`],
   },
   tree: {
     summary: 'Show directories with what their files hold.',
     words: 'targets [targets ...]',
-    least: 1,
-    most: Number.POSITIVE_INFINITY,
+    min: 1,
+    max: Number.POSITIVE_INFINITY,
     run: tree,
   },
 };
@@ -84,9 +84,9 @@ export function runShellCommand(session: ShellSession, line: readonly string[]):
     return [`invalid choice: '${typed}' (choose from ${names.map((name) => `'${name}'`).join(', ')})`];
   }
   if (words.includes('-h') || words.includes('--help')) return usage(typed);
-  const option = words.find((word) => word.startsWith('-') && !/^-\d+$/.test(word)) ?? words[command.most];
+  const option = words.find((word) => word.startsWith('-') && !/^-\d+$/.test(word)) ?? words[command.max];
   if (option !== undefined) return [`unrecognized arguments: '${option}'`];
-  return words.length < command.least ? ['too few arguments'] : command.run(session, words);
+  return words.length < command.min ? ['too few arguments'] : command.run(session, words);
 }
 
 /** What a path names, or null if nothing. */

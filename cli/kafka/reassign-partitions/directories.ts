@@ -55,9 +55,9 @@ export async function findDirectories(client: Client, replicas: readonly Replica
   const byBroker = [...Map.groupBy(replicas, ({ broker }) => broker)].filter(([broker]) => up.has(broker));
   await Promise.all(
     byBroker.map(async ([broker, own]) => {
-      const answer = await client.call(apiKey.DescribeLogDirs, { topics: requestTopics(own) }, { node: broker });
-      refuseError(answer.errorCode, `log directories of broker ${broker}`);
-      for (const { logDir, topics } of answer.results) {
+      const response = await client.call(apiKey.DescribeLogDirs, { topics: requestTopics(own) }, { node: broker });
+      refuseError(response.errorCode, `log directories of broker ${broker}`);
+      for (const { logDir, topics } of response.results) {
         for (const { name: topic, partitions } of topics) {
           for (const { partitionIndex: partition, isFutureKey } of partitions) {
             (isFutureKey ? future : current).set(replicaName({ topic, partition, broker }), logDir);

@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { NoAnswer, refuseError } from '../../../client/errors.ts';
+import { NoResponse, refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { FetchedReplica, PartitionReplicas } from './partition-replicas.ts';
 
@@ -35,15 +35,15 @@ export async function fetchReplicas(
     })),
   };
   const timeoutMs = maxWaitMs + 30_000;
-  const answer = await client.call(apiKey.Fetch, request, { node, timeoutMs }).catch((error: unknown) => {
-    if (error instanceof NoAnswer) return null;
+  const response = await client.call(apiKey.Fetch, request, { node, timeoutMs }).catch((error: unknown) => {
+    if (error instanceof NoResponse) return null;
     throw error;
   });
   const found = new Map<PartitionReplicas, FetchedReplica>();
-  if (answer === null) return found;
-  refuseError(answer.errorCode, `broker ${node}`);
-  for (const { topic, topicId, partitions: answered } of answer.responses) {
-    for (const { partitionIndex, errorCode, highWatermark, records } of answered) {
+  if (response === null) return found;
+  refuseError(response.errorCode, `broker ${node}`);
+  for (const { topic, topicId, partitions: responded } of response.responses) {
+    for (const { partitionIndex, errorCode, highWatermark, records } of responded) {
       const asked = partitions.find(
         (each) => each.partition === partitionIndex && (each.topicId === topicId || each.topic === topic),
       );

@@ -40,11 +40,11 @@ export class PartitionReplicas {
    * Moves `offset` behind what all replicas have, and answers the batches that differ. With the answers of only some
    * replicas there is nothing to compare yet. Throws OffsetMismatch.
    */
-  compare(answers: readonly FetchedReplica[]): string[] {
-    const [first, ...others] = answers;
+  compare(responses: readonly FetchedReplica[]): string[] {
+    const [first, ...others] = responses;
     if (first === undefined) return [];
     const differences: string[] = [];
-    if (answers.length === this.replicas.length) {
+    if (responses.length === this.replicas.length) {
       const walk = new BatchWalk(first.records);
       const otherWalks = others.map((other) => ({ other, walk: new BatchWalk(other.records) }));
       while (isCommitted(walk, first) && otherWalks.every(({ other, walk: each }) => isCommitted(each, other))) {
@@ -66,7 +66,7 @@ export class PartitionReplicas {
         this.offset = last + 1;
       }
     }
-    this.lag = Math.max(...answers.map(({ highWatermark }) => highWatermark)) - this.offset;
+    this.lag = Math.max(...responses.map(({ highWatermark }) => highWatermark)) - this.offset;
     return differences;
   }
 }

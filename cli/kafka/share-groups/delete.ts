@@ -15,7 +15,7 @@ export async function deleteShareGroups(client: Client, groups: readonly string[
   const deleted: string[] = [];
   const failures: string[] = [];
   for (const group of groups) {
-    const error = refusalOf(group, states.get(group)) ?? (await deleteGroup(client, group));
+    const error = errorOf(group, states.get(group)) ?? (await deleteGroup(client, group));
     if (error === null) deleted.push(`'${group}'`);
     else failures.push(`* Group '${group}' could not be deleted due to: ${exceptionText(error.code, error.text)}`);
   }
@@ -24,7 +24,7 @@ export async function deleteShareGroups(client: Client, groups: readonly string[
   if (deleted.length > 0) say(`\nThese share groups were deleted successfully: ${deleted.join(', ')}`);
 }
 
-function refusalOf(group: string, state: string | undefined): KafkaError | null {
+function errorOf(group: string, state: string | undefined): KafkaError | null {
   if (state === 'Empty') return null;
   return state === undefined
     ? new KafkaError(errorCode.GROUP_ID_NOT_FOUND, group, `Group '${group}' is not a share group.`)
@@ -50,19 +50,16 @@ export async function deleteShareOffsets(
   { say }: Output,
 ): Promise<void> {
   const topics = [...new Set(given)].sort();
-  const refusals = await deleteShareGroupOffsets(client, group, topics).catch((error: unknown) => {
+  const errors = await deleteShareGroupOffsets(client, group, topics).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
     return new Map(topics.map((topic) => [topic, error]));
   });
-  const [first] = refusals.values();
+  const [first] = errors.values();
   if (first !== undefined && !ofTopics.has(first.code)) {
     const unknown = `Encounter some unknown error: ${exceptionText(first.code, first.text)}`;
     say(`\nError: ${ofGroups.has(first.code) ? first.text : unknown}`);
   }
-  const rows = topics.map((topic) => [
-    topic,
-    refusals.has(topic) ? `Error: ${refusals.get(topic)!.text}` : 'Successful',
-  ]);
+  const rows = topics.map((topic) => [topic, errors.has(topic) ? `Error: ${errors.get(topic)!.text}` : 'Successful']);
   const widths = [columnWidth(topics)];
   say(`\n${[['TOPIC', 'STATUS'], ...rows].map((cells) => tableRow(cells, widths)).join('\n')}`);
 }

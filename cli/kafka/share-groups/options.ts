@@ -59,7 +59,7 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
   if (parsed.has('describe')) checkDescribe(parsed);
   if (parsed.has('delete')) checkDelete(parsed);
   if (parsed.has('delete-offsets') && !(parsed.has('group') && parsed.has('topic'))) {
-    throw refusal('delete-offsets', 'takes the following options: [group], [topic]');
+    throw errorOf('delete-offsets', 'takes the following options: [group], [topic]');
   }
   if (parsed.has('reset-offsets')) checkReset(parsed);
   refuseBeside(parsed, 'group', ['all-groups', 'list']);
@@ -68,7 +68,7 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
   return { action: requireOneAction(parsed, actions, text), parsed };
 }
 
-export function refusal(action: string, text: string): OptionError {
+export function errorOf(action: string, text: string): OptionError {
   return new OptionError(`Option [${action}] ${text}`);
 }
 
@@ -86,31 +86,31 @@ export function refuseUnavailable(parsed: ParsedOptions, more: readonly string[]
 export function requireAny(parsed: ParsedOptions, action: string, names: readonly string[]): void {
   if (names.some((name) => parsed.has(name))) return;
   const shown = names.toSorted().map((name) => `[${name}]`);
-  throw refusal(action, `takes one of these options: ${shown.join(', ')}`);
+  throw errorOf(action, `takes one of these options: ${shown.join(', ')}`);
 }
 
 export function checkDescribe(parsed: ParsedOptions, views = ['members', 'offsets', 'state']): void {
   requireAny(parsed, 'describe', ['group', 'all-groups']);
   if (views.filter((name) => parsed.has(name)).length > 1) {
-    throw refusal('describe', `takes at most one of these options: [${views.join('], [')}]`);
+    throw errorOf('describe', `takes at most one of these options: [${views.join('], [')}]`);
   }
-  if (parsed.value('state') !== undefined) throw refusal('describe', 'does not take a value for [state]');
+  if (parsed.value('state') !== undefined) throw errorOf('describe', 'does not take a value for [state]');
 }
 
 function checkDelete(parsed: ParsedOptions): void {
   const count = ['group', 'all-groups'].filter((name) => parsed.has(name)).length;
-  if (count === 0) throw refusal('delete', 'takes the options [group] or [all-groups].');
-  if (count === 2) throw refusal('delete', 'takes either [group] or [all-groups], not both.');
+  if (count === 0) throw errorOf('delete', 'takes the options [group] or [all-groups].');
+  if (count === 2) throw errorOf('delete', 'takes either [group] or [all-groups], not both.');
   if (parsed.has('topic') || parsed.has('all-topics')) {
-    throw refusal('delete', 'does not take the options [topic] or [all-topics].');
+    throw errorOf('delete', 'does not take the options [topic] or [all-topics].');
   }
 }
 
 function checkReset(parsed: ParsedOptions): void {
   const count = ['dry-run', 'execute'].filter((name) => parsed.has(name)).length;
-  if (count === 2) throw refusal('reset-offsets', 'only accepts one of [execute] and [dry-run]');
-  if (count === 0) throw refusal('reset-offsets', 'takes the option: [execute] or [dry-run]');
-  if (!parsed.has('group')) throw refusal('reset-offsets', 'takes the option: [group]');
+  if (count === 2) throw errorOf('reset-offsets', 'only accepts one of [execute] and [dry-run]');
+  if (count === 0) throw errorOf('reset-offsets', 'takes the option: [execute] or [dry-run]');
+  if (!parsed.has('group')) throw errorOf('reset-offsets', 'takes the option: [group]');
   for (const names of [scopes, scenarios]) {
     requireAny(parsed, 'reset-offsets', names);
     for (const [index, name] of names.entries()) refuseBeside(parsed, name, names.slice(index + 1));

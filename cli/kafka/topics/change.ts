@@ -37,8 +37,8 @@ export async function createTopic(client: Client, options: ParsedOptions, say: S
       : { numPartitions: -1, replicationFactor: -1, assignments: numbered(parseAssignment(assignment)) };
   const request = { topics: [{ name, configs, ...placement }], timeoutMs: waitMs };
   const { topics } = await client.call(apiKey.CreateTopics, request, controller);
-  const [answer] = topics;
-  if (answer?.errorCode === errorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
+  const [response] = topics;
+  if (response?.errorCode === errorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
   for (const each of topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
   say(`Created topic ${name}.`);
 }

@@ -15,15 +15,19 @@ import { matchingTopics } from './matching-topics.ts';
 /** Topics whose configs are asked for at once. */
 const batchSize = 500;
 
-type Test = (partition: DescribedPartition, move: OngoingReassignment | undefined, leastInSync: number) => boolean;
+type Test = (
+  partition: DescribedPartition,
+  move: OngoingReassignment | undefined,
+  minInSyncReplicas: number,
+) => boolean;
 
 /** Options that show the partitions with a problem alone. */
 const reports: Readonly<Record<string, Test>> = {
   'under-replicated-partitions': (partition, move) =>
     replicationFactor(partition, move) > partition.inSyncReplicas.length,
   'unavailable-partitions': ({ leader }) => leader < 0,
-  'under-min-isr-partitions': ({ leader, inSyncReplicas }, _, least) => leader < 0 || inSyncReplicas.length < least,
-  'at-min-isr-partitions': ({ inSyncReplicas }, _, least) => inSyncReplicas.length === least,
+  'under-min-isr-partitions': ({ leader, inSyncReplicas }, _, min) => leader < 0 || inSyncReplicas.length < min,
+  'at-min-isr-partitions': ({ inSyncReplicas }, _, min) => inSyncReplicas.length === min,
 };
 
 /** Throws CommandError or KafkaError. */
@@ -77,10 +81,10 @@ function describeTopic(
     lines.push(`Topic: ${name}\tTopicId: ${id}\t${counts}\tConfigs: ${own.join(',')}\n`);
   }
   if (options.has('topics-with-overrides')) return lines.join('');
-  const leastInSync = Number(configs.find((config) => config.name === 'min.insync.replicas')?.value ?? 1);
+  const minInSyncReplicas = Number(configs.find((config) => config.name === 'min.insync.replicas')?.value ?? 1);
   for (const partition of partitions) {
     const move = moveOf(partition);
-    if (tests.length > 0 && !tests.some((test) => test(partition, move, leastInSync))) continue;
+    if (tests.length > 0 && !tests.some((test) => test(partition, move, minInSyncReplicas))) continue;
     lines.push(describePartition(name, partition, move));
   }
   return lines.join('');

@@ -15,10 +15,10 @@ type Topic = MetadataResponseTopic & { readonly name: string };
 export async function matchingTopics(client: Client, options: ParsedOptions): Promise<Topic[]> {
   const asked = options.value('topic');
   const pattern = asked === undefined ? null : namePattern(asked);
-  const answer = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
-  refuseError(answer.errorCode, 'Metadata');
+  const response = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
+  refuseError(response.errorCode, 'Metadata');
   const skipsInternal = options.has('exclude-internal');
-  const matching = answer.topics.filter((topic): topic is Topic => {
+  const matching = response.topics.filter((topic): topic is Topic => {
     const { name, isInternal } = topic;
     return name !== null && !(skipsInternal && isInternal) && (pattern?.test(name) ?? true);
   });

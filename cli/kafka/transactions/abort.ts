@@ -70,7 +70,7 @@ async function writeMarker(client: Client, at: TopicPartition, marker: Marker): 
   const { producerId, producerEpoch, coordinatorEpoch } = marker;
   const topics = [{ name: at.topic, partitionIndexes: [at.partition] }];
   const request = { markers: [{ producerId, producerEpoch, coordinatorEpoch, transactionResult: false, topics }] };
-  const answer = await client.call(apiKey.WriteTxnMarkers, request, { leaderOf: at });
-  const result = answer.markers[0]?.topics[0]?.partitions[0];
+  const response = await client.call(apiKey.WriteTxnMarkers, request, { leaderOf: at });
+  const result = response.markers[0]?.topics[0]?.partitions[0];
   refuseError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${at.topic}-${at.partition}`);
 }

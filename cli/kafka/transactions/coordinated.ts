@@ -20,12 +20,12 @@ export async function listTransactions(
   filters: Partial<Omit<ListTransactionsRequest, 'stateFilters'>>,
 ): Promise<CoordinatedTransaction[]> {
   const nodes = (await client.admin.nodes()).sort((a, b) => a - b);
-  const answers = nodes.map(async (coordinator) => {
-    const answer = await client.call(apiKey.ListTransactions, filters, { node: coordinator });
-    refuseError(answer.errorCode, `node ${coordinator}`);
-    return answer.transactionStates.map((state) => ({ ...state, coordinator }));
+  const responses = nodes.map(async (coordinator) => {
+    const response = await client.call(apiKey.ListTransactions, filters, { node: coordinator });
+    refuseError(response.errorCode, `node ${coordinator}`);
+    return response.transactionStates.map((state) => ({ ...state, coordinator }));
   });
-  return (await Promise.all(answers)).flat();
+  return (await Promise.all(responses)).flat();
 }
 
 /** Throws KafkaError. */

@@ -1,4 +1,4 @@
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 /**
@@ -13,7 +13,7 @@ export async function explain<T>(
   try {
     return await work;
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     const reason = error instanceof KafkaError ? reasonOf(error) : error.message;
     throw new CommandError(`${what}: ${reason.replace(/\.$/, '')}.`);
   }

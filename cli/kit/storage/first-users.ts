@@ -56,13 +56,13 @@ function unquoted(text: string): string {
 }
 
 function parseIterations(text: string | undefined, { name }: ScramMechanism): number {
-  if (text === undefined) return scramIterations.least;
+  if (text === undefined) return scramIterations.min;
   if (!/^\d{1,9}$/.test(text)) throw new CommandError(`Failed to parse iterations count: ${text}`);
   const count = Number(text);
   const refuse = (sign: string, limit: number): CommandError =>
     new CommandError(`The 'iterations' value must be ${sign} ${limit} for add-scram using ${name}`);
-  if (count < scramIterations.least) throw refuse('>=', scramIterations.least);
-  if (count > scramIterations.most) throw refuse('<=', scramIterations.most);
+  if (count < scramIterations.min) throw refuse('>=', scramIterations.min);
+  if (count > scramIterations.max) throw refuse('<=', scramIterations.max);
   return count;
 }
 

@@ -11,11 +11,11 @@ export const noAccess: AccessPart = { acls: null, users: [], quotas: [] };
 /** Throws KafkaError. */
 export async function readAccess(client: Client, warn: (text: string) => void): Promise<AccessPart> {
   const request = { users: null, includeKeys: true as const };
-  const answer = await client.call(apiKey.DescribeUserScramCredentials, request);
-  refuseError(answer.errorCode, 'SCRAM users', answer.errorMessage);
+  const response = await client.call(apiKey.DescribeUserScramCredentials, request);
+  refuseError(response.errorCode, 'SCRAM users', response.errorMessage);
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const users: UserCredential[] = [];
-  for (const { user: name, credentialInfos } of answer.results) {
+  for (const { user: name, credentialInfos } of response.results) {
     for (const { mechanism, iterations, ...keys } of credentialInfos) {
       if (keys.salt === undefined || keys.storedKey === undefined || keys.serverKey === undefined) {
         warn('SCRAM users are left out: this broker does not give out their keys');
@@ -32,9 +32,9 @@ export async function readAccess(client: Client, warn: (text: string) => void): 
 export async function highestTransactionalProducer(client: Client): Promise<bigint> {
   let highest = -1n;
   for (const node of await client.admin.nodes()) {
-    const answer = await client.call(apiKey.ListTransactions, {}, { node });
-    refuseError(answer.errorCode, 'ListTransactions');
-    for (const { producerId } of answer.transactionStates) if (producerId > highest) highest = producerId;
+    const response = await client.call(apiKey.ListTransactions, {}, { node });
+    refuseError(response.errorCode, 'ListTransactions');
+    for (const { producerId } of response.transactionStates) if (producerId > highest) highest = producerId;
   }
   return highest;
 }

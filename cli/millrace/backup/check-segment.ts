@@ -14,7 +14,7 @@ import type { SegmentEntry } from './manifest.ts';
 import { type Indexes, indexesChecksum } from './segment-builder.ts';
 
 /** A damaged length must not make this command collect a whole segment. */
-const mostBatchBytes = 256 * 1024 * 1024;
+const maxBatchBytes = 256 * 1024 * 1024;
 
 class Fault extends Error {}
 
@@ -119,7 +119,7 @@ class LogCheck {
     }
     const rest = bytes.subarray(walk.at);
     const neededBytes = rest.length > batchLayout.magic ? view.batchSizeBytes(rest, 0) : batchLayout.magic + 1;
-    if (walk.stopped === 'corrupt' || neededBytes > mostBatchBytes) throw this.damaged();
+    if (walk.stopped === 'corrupt' || neededBytes > maxBatchBytes) throw this.damaged();
     this.rest = rest.length === 0 ? [] : [rest];
     this.missingBytes = neededBytes - rest.length;
   }

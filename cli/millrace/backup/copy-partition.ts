@@ -18,8 +18,8 @@ import { SegmentBuilder } from './segment-builder.ts';
 import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
 /** Indexes have offsets in 32 bits, relative to the segment's start. */
-const mostOffsetsInSegment = 0x7fff_ffff;
-const mostProducers = 1_000_000;
+const maxOffsetsInSegment = 0x7fff_ffff;
+const maxProducers = 1_000_000;
 /** The default of `producer.id.expiration.ms`. */
 const producerExpirationMs = 86_400_000;
 
@@ -56,7 +56,7 @@ export class PartitionCopy {
   private readonly partition: number;
   private readonly now: Present;
   private readonly log: StoredLog;
-  private readonly producers = new ProducerState(mostProducers);
+  private readonly producers = new ProducerState(maxProducers);
   /** Of `segments`. */
   private readonly epochs = new LeaderEpochs();
   private segments: SegmentEntry[] = [];
@@ -210,7 +210,7 @@ export class PartitionCopy {
       const count = view.batchRecordCount(header.bytes, header.at);
       this.hasGaps ||= baseOffset > this.nextOffset || count < nextOffset - baseOffset;
       const { startOffset = this.nextOffset, sizeBytes = 0 } = this.builder ?? {};
-      if (nextOffset - startOffset > mostOffsetsInSegment) await this.skipTo(baseOffset);
+      if (nextOffset - startOffset > maxOffsetsInSegment) await this.skipTo(baseOffset);
       else if (sizeBytes + walk.sizeBytes > this.copying.segmentBytes) await this.closeSegment();
       this.builder ??= new SegmentBuilder(Math.min(this.nextOffset, baseOffset), this.producers);
       this.builder.add(bytes, walk.at, header);

@@ -29,8 +29,8 @@ import { type Reading, retryTimeoutMs, TopicGone } from './stored-log.ts';
 import { type TieredSegments, tieredSegments } from './tier-copies.ts';
 import { topicPattern } from './topic-patterns.ts';
 
-const mostRounds = 5;
-const mostFetchBytes = 4 * 1024 * 1024;
+const maxRounds = 5;
+const maxFetchBytes = 4 * 1024 * 1024;
 /** A segment below this share of the full size is small. */
 const smallShare = 1 / 32;
 /** Partitions whose small segments are being written, beside those that are being read. */
@@ -71,7 +71,7 @@ interface CopiedTopic {
   readonly takenAtMs: number;
 }
 
-/** Throws CommandError, StoreError, KafkaError, NoAnswer. Whatever it leaves behind then, prune clears. */
+/** Throws CommandError, StoreError, KafkaError, NoResponse. Whatever it leaves behind then, prune clears. */
 export async function createBackup(client: Client, place: BackupPlace, options: CreateOptions): Promise<Created> {
   await using lock = await Lock.take(place.objects, 'use', undefined, { signal: options.signal, onWait: options.note });
   const created = await new BackupRun(client, place, options).run();
@@ -105,7 +105,7 @@ class BackupRun {
     // A pause saves up no more than a tenth of a second.
     this.rateLimiter = new RateLimiter(systemClock, () => options.bytesPerSecond, 100);
     this.earlier = new EarlierBackups(place, options.note);
-    const fetchBytes = Math.ceil(Math.min(mostFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
+    const fetchBytes = Math.ceil(Math.min(maxFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
     const signal = AbortSignal.any([options.signal, this.failed.signal]);
     this.reading = { client, signal, fetchBytes, pace: (bytes) => this.pace(bytes) };
   }
@@ -119,7 +119,7 @@ class BackupRun {
     await this.earlier.read(clusterId, selection, this.options.isFull);
     this.sawProducer(this.earlier.highestProducerId);
     // The cut is not throttled: commits may be waiting for it.
-    const unpaced = { client, signal, fetchBytes: mostFetchBytes, pace: async () => {} };
+    const unpaced = { client, signal, fetchBytes: maxFetchBytes, pace: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
     const cuts = [...this.topics.values()].map(({ cut }) => cut);
@@ -157,7 +157,7 @@ class BackupRun {
       if (ofGroups !== null) doubts.set('__consumer_offsets', ofGroups);
       await this.copyTopics(cut, doubts);
       if (doubts.size === 0) return cut;
-      if (round < mostRounds) continue;
+      if (round < maxRounds) continue;
       for (const [name, doubt] of doubts) {
         if (doubt === 'cut') throw new CommandError(`The log of ${name} was cut again and again during the backup`);
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
@@ -276,7 +276,7 @@ class BackupRun {
     await inParallel(this.topics.values(), requestsAtOnce, async ({ cut, settings, partitions, earlier }) => {
       const segments = partitions.flatMap((each) => each.segments);
       // A partition that is being moved has more replicas than its topic.
-      const fewest = cut.topic.partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), 0x7fff);
+      const fewest = cut.topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), 0x7fff);
       const parts = await this.place.writePartitions(partitions, earlier?.parts);
       const { name, id } = cut.topic;
       const sizes = { partitionCount: partitions.length, sizeBytes: sizeOf(segments), segmentCount: segments.length };

@@ -135,12 +135,12 @@ const epochsOf = (topic: KnownTopic | null | undefined) =>
   topic?.partitions.map(({ leaderEpoch }) => leaderEpoch).join();
 
 async function offsetsAt(client: Client, topics: readonly KnownTopic[], at: 'earliest' | 'latest') {
-  const questions = topics.flatMap(({ name, partitions }) =>
+  const requests = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partition }) => ({ topic: name, partition, at })),
   );
   const found: ReadonlyMap<string, Ends> = Map.groupBy(
-    await client.admin.tryOffsets(questions),
-    (_, index) => questions[index]!.topic,
+    await client.admin.tryOffsets(requests),
+    (_, index) => requests[index]!.topic,
   );
   return new Map(found);
 }
@@ -156,9 +156,11 @@ function offsetsOf(outcomes: Ends = []): number[] {
 async function committing(client: Client, nodes: readonly number[], holdMs?: number): Promise<string[]> {
   const request = { stateFilters: ['PrepareCommit'], holdCommitsMs: holdMs };
   const options = (node: number) => ({ node, timeoutMs: maxCommitHoldMs });
-  const answers = await Promise.all(nodes.map((node) => client.call(apiKey.ListTransactions, request, options(node))));
-  for (const answer of answers) refuseError(answer.errorCode, 'ListTransactions');
-  return answers.flatMap(({ transactionStates }) => transactionStates.map(({ transactionalId }) => transactionalId));
+  const responses = await Promise.all(
+    nodes.map((node) => client.call(apiKey.ListTransactions, request, options(node))),
+  );
+  for (const response of responses) refuseError(response.errorCode, 'ListTransactions');
+  return responses.flatMap(({ transactionStates }) => transactionStates.map(({ transactionalId }) => transactionalId));
 }
 
 async function hasCommit(reading: Reading, topic: KnownTopic, from: number[], to: number[]): Promise<boolean> {

@@ -9,7 +9,7 @@ import { CommandError } from '../../kit/command-error.ts';
 
 const formatVersion = 1;
 /** Of the JSON of one object. */
-export const mostDocumentBytes = 256 * 1024 * 1024;
+export const maxDocumentBytes = 256 * 1024 * 1024;
 
 /** An object of a backup is missing, or is not what was written. */
 export class DamagedBackup extends CommandError {}
@@ -39,7 +39,7 @@ export function encodePart(value: unknown): { readonly name: string; readonly by
 export function decodePart<T>(bytes: Uint8Array, checksum: string, shape: Shape<T>, name: string): T {
   let json: string;
   try {
-    json = gunzipSync(bytes, { maxOutputLength: mostDocumentBytes }).toString();
+    json = gunzipSync(bytes, { maxOutputLength: maxDocumentBytes }).toString();
   } catch (error) {
     throw new DamagedBackup(`${name} is damaged: ${(error as Error).message}`);
   }
@@ -48,8 +48,8 @@ export function decodePart<T>(bytes: Uint8Array, checksum: string, shape: Shape<
 
 function jsonOf(value: unknown): string {
   const json = JSON.stringify(value);
-  if (Buffer.byteLength(json) < mostDocumentBytes - 1024) return json;
-  throw new CommandError(`A list of the backup would have more than ${mostDocumentBytes} bytes; use --topics`);
+  if (Buffer.byteLength(json) < maxDocumentBytes - 1024) return json;
+  throw new CommandError(`A list of the backup would have more than ${maxDocumentBytes} bytes; use --topics`);
 }
 
 function checked<T>(json: string, checksum: string, shape: Shape<T>, name: string): T {

@@ -5,7 +5,7 @@ import type { Manifest, PartitionEntry, PartName, SegmentEntry, TopicEntry } fro
 import type { BackupPlace } from './place.ts';
 
 /** Backups of other topics or clusters may lie between two of a series. */
-const mostManifests = 100;
+const maxManifests = 100;
 /** A log, its indexes and its manifest. */
 const objectsPerSegment = 3;
 
@@ -33,7 +33,7 @@ export class EarlierBackups {
 
   /** Reads back to the last backup with the same selection of topics. A full backup only compares itself with them. */
   async read(clusterId: string, selection: Manifest['selection'], isFull: boolean): Promise<void> {
-    for (const id of (await this.place.backupIds()).slice(-mostManifests).reverse()) {
+    for (const id of (await this.place.backupIds()).slice(-maxManifests).reverse()) {
       const manifest = await this.unlessDamaged(this.place.manifest(id));
       if (manifest?.clusterId !== clusterId) continue;
       const { takenAtMs } = manifest;

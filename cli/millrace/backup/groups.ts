@@ -43,7 +43,7 @@ export class GroupReader {
     await inParallel(names, requestsAtOnce, async (group) => {
       const request = { groups: [{ groupId: group, topics: null }] };
       const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } });
-      for (const answer of groups) refuseError(answer.errorCode, `share group ${group}`, answer.errorMessage);
+      for (const response of groups) refuseError(response.errorCode, `share group ${group}`, response.errorMessage);
       for (const { topicName: topic, topicId, partitions } of groups.flatMap(({ topics }) => topics)) {
         for (const { partitionIndex: partition, startOffset, leaderEpoch, errorCode: code } of partitions) {
           if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
@@ -118,9 +118,9 @@ export class GroupReader {
       if (!offsets.has(group)) offsets.set(group, []);
       offsets.get(group)!.push({ ...each, offset: Math.min(each.offset, end), history });
     }
-    const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
-    refuseError(answer.errorCode, 'the configuration of groups');
-    const configured = answer.configResources
+    const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
+    refuseError(response.errorCode, 'the configuration of groups');
+    const configured = response.configResources
       .map(({ resourceName }) => resourceName)
       .filter((name) => isOfAll || offsets.has(name));
     const settings = await readSettings(client, 'group', configured);

@@ -1,5 +1,5 @@
 /** Works on at most `most` items at a time. After a failure none is begun, and it is thrown when the others have ended. */
-export async function inParallel<T>(items: Iterable<T>, most: number, work: (item: T) => Promise<void>): Promise<void> {
+export async function inParallel<T>(items: Iterable<T>, max: number, work: (item: T) => Promise<void>): Promise<void> {
   const left = items[Symbol.iterator]();
   const failures: unknown[] = [];
   const worker = async (): Promise<void> => {
@@ -7,7 +7,7 @@ export async function inParallel<T>(items: Iterable<T>, most: number, work: (ite
       await work(next.value).catch((error: unknown) => failures.push(error));
     }
   };
-  await Promise.all(Array.from({ length: most }, worker));
+  await Promise.all(Array.from({ length: max }, worker));
   if (failures.length > 0) throw failures[0];
 }
 

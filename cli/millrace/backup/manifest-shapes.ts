@@ -20,12 +20,12 @@ import type * as format from './manifest.ts';
 
 export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;
 
-const mostInt32 = 0x7fff_ffff;
+const maxInt32 = 0x7fff_ffff;
 const count = whole(0);
 /** The last time that a Date can show. */
 const timeMs = whole(0, 8.64e15);
-const epoch = whole(-1, mostInt32);
-const partition = whole(0, mostInt32);
+const epoch = whole(-1, maxInt32);
+const partition = whole(0, maxInt32);
 const crc = whole(0, 0xffff_ffff);
 const backupId = matching('the id of a backup', backupIdPattern);
 const uuid = matching('22 characters of base64url', /^[\w-]{22}$/);
@@ -37,7 +37,7 @@ const base64 = matching('base64', /^[A-Za-z0-9+/]*={0,2}$/);
 const topic = fields<format.TopicEntry>({
   name: topicName,
   id: uuid,
-  partitionCount: whole(1, mostInt32),
+  partitionCount: whole(1, maxInt32),
   replicationFactor: whole(1, 0x7fff),
   configs: mapOf(text),
   sizeBytes: count,
@@ -66,7 +66,7 @@ const segment = fields<format.SegmentEntry>({
   segmentId: uuid,
   startOffset: count,
   endOffset: count,
-  sizeBytes: whole(1, mostInt32),
+  sizeBytes: whole(1, maxInt32),
   maxTimestampMs: number,
   leaderEpochs: listOf(fields<SegmentEpoch>({ epoch, startOffset: count })),
   hasAborts: flag,
@@ -148,7 +148,7 @@ const rule = fields<RuleContent>({
 const user = fields<format.UserCredential>({
   name: text,
   mechanism: code,
-  iterations: whole(1, mostInt32),
+  iterations: whole(1, maxInt32),
   salt: base64,
   storedKey: base64,
   serverKey: base64,

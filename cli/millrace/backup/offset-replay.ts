@@ -58,11 +58,11 @@ export class OffsetReplay {
   /** Open transactions, by partition and producer id. */
   private readonly open = new Map<number, Map<bigint, { readonly from: LogPosition; readonly changes: Change[] }>>();
   private readonly read = new Map<number, LogPosition>();
-  private readonly mostHistory: number;
+  private readonly maxHistory: number;
   private historyCount = 0;
 
-  constructor(mostHistory = 200_000) {
-    this.mostHistory = mostHistory;
+  constructor(maxHistory = 200_000) {
+    this.maxHistory = maxHistory;
   }
 
   get offsets(): Iterable<KnownOffset> {
@@ -131,7 +131,7 @@ export class OffsetReplay {
     }
     this.known.set(key, { ...value, ...commit, history });
     // The first entry of each history always stays.
-    while (this.historyCount > this.mostHistory + this.known.size) this.thin();
+    while (this.historyCount > this.maxHistory + this.known.size) this.thin();
   }
 
   /** A restore to an earlier time needs the commits of a group that has been deleted since. */
@@ -140,7 +140,7 @@ export class OffsetReplay {
     this.historyCount -= known.history.length;
     this.known.delete(key);
     const history = [...known.history, commitOf(known)];
-    if (this.deletedCount + history.length > this.mostHistory) this.missesCommitsUntil(deletedAtMs);
+    if (this.deletedCount + history.length > this.maxHistory) this.missesCommitsUntil(deletedAtMs);
     else {
       this.deletedCount += history.length;
       this.deleted.push({ group, topic, topicId, partition, history, deletedAtMs });

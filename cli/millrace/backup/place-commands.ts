@@ -15,7 +15,7 @@ import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
 
 /** Of one backup, in a terminal. */
-const mostFaultsShown = 20;
+const maxFaultsShown = 20;
 
 export interface PlaceFlags extends CommonOptions {
   readonly from: string;
@@ -111,7 +111,7 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
       if (flags.format === 'json') continue;
       const sound = `is sound: ${countText(segmentCount, 'segment')}, ${sizeText(sizeBytes)}`;
       context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${countText(faults.length, 'fault')}`}`);
-      for (const fault of faults.slice(0, mostFaultsShown)) context.say(`  ${printable(fault)}`);
+      for (const fault of faults.slice(0, maxFaultsShown)) context.say(`  ${printable(fault)}`);
     }
     if (flags.format === 'json') context.print(rows, 'json');
     else if (context.status !== 0)

@@ -18,7 +18,7 @@ import {
   decodePart,
   encodeDocument,
   encodePart,
-  mostDocumentBytes,
+  maxDocumentBytes,
 } from './documents.ts';
 import type {
   AccessPart,
@@ -150,7 +150,7 @@ export class BackupPlace {
   private async read(key: string): Promise<Uint8Array> {
     const name = this.objects.address + key;
     try {
-      return await readAll(this.objects.get(key, null), mostDocumentBytes, name);
+      return await readAll(this.objects.get(key, null), maxDocumentBytes, name);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.reason === 'missing') throw new DamagedBackup(`${name} is missing`);

@@ -4,7 +4,7 @@ import type { PartitionEntry, SegmentEntry } from './manifest.ts';
 /** Deleted keys leave the backups of a compacted topic after this time at the latest. */
 const longestBaseAgeMs = 7 * 86_400_000;
 /** So many small segments at the end are read again as one, or frequent backups would make millions. */
-const mostSmallSegments = 32;
+const maxSmallSegments = 32;
 
 export interface Earlier {
   readonly entry: PartitionEntry;
@@ -42,5 +42,5 @@ export function reusable(entry: PartitionEntry, now: Present, exists: (each: Seg
   const kept = lost < 0 ? within : within.slice(0, lost);
   if (kept.length === 0 || kept[0]!.startOffset > Math.max(now.startOffset, entry.startOffset)) return [];
   const large = kept.findLastIndex(({ sizeBytes }) => sizeBytes >= now.smallBytes) + 1;
-  return kept.length - large >= mostSmallSegments && now.endOffset > entry.endOffset ? kept.slice(0, large) : kept;
+  return kept.length - large >= maxSmallSegments && now.endOffset > entry.endOffset ? kept.slice(0, large) : kept;
 }

@@ -93,8 +93,8 @@ export class StoredLog {
     return this.askLeader(async (node, currentLeaderEpoch) => {
       const partitions = [{ partition: this.partition, currentLeaderEpoch, leaderEpoch: epoch }];
       const request = { replicaId: readerId.consumer, topics: [{ topic: this.topic.name, partitions }] };
-      const answer = await this.reading.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
-      const end = answer.topics[0]?.partitions[0];
+      const response = await this.reading.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
+      const end = response.topics[0]?.partitions[0];
       if (end === undefined) return null;
       refuseError(end.errorCode, `partition ${this.name}`);
       return end.leaderEpoch === epoch && end.endOffset >= endOffset;
@@ -114,9 +114,13 @@ export class StoredLog {
         maxBytes: fetchBytes,
         topics,
       };
-      const answer = await client.call(apiKey.Fetch, request, { node, newestVersion: fetchVersion, timeoutMs: 20_000 });
-      refuseError(answer.errorCode, `partition ${this.name}`);
-      const data = answer.responses[0]?.partitions[0];
+      const response = await client.call(apiKey.Fetch, request, {
+        node,
+        newestVersion: fetchVersion,
+        timeoutMs: 20_000,
+      });
+      refuseError(response.errorCode, `partition ${this.name}`);
+      const data = response.responses[0]?.partitions[0];
       // A broker that throttles a client answers without partitions.
       if (data === undefined) return null;
       if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) {
@@ -144,8 +148,8 @@ export class StoredLog {
         if (isRetry) await this.refresh();
         const { leader, leaderEpoch } = this.topic.partitions[this.partition] ?? { leader: -1, leaderEpoch: -1 };
         if (leader < 0) throw new KafkaError(errorCode.LEADER_NOT_AVAILABLE, `partition ${this.name}`);
-        const answer = await ask(leader, leaderEpoch);
-        if (answer !== null) return answer;
+        const response = await ask(leader, leaderEpoch);
+        if (response !== null) return response;
         throw new KafkaError(errorCode.REQUEST_TIMED_OUT, `partition ${this.name}`, 'its leader sends no records');
       },
       { timeoutMs: retryTimeoutMs, signal },

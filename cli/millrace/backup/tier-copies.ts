@@ -4,7 +4,7 @@
  */
 import { extname } from 'node:path/posix';
 import type { Client } from '../../../client/client.ts';
-import { readCatalogue } from '../../../client/remote-metadata.ts';
+import { readCatalog } from '../../../client/remote-metadata.ts';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { type RemoteSegment, segmentState } from '../../../engine/remote/segment-metadata.ts';
@@ -20,7 +20,7 @@ export async function tieredSegments(
   backup: SegmentStore,
   signal: AbortSignal,
 ): Promise<TieredSegments> {
-  const catalogue = await readCatalogue(client);
+  const catalog = await readCatalog(client);
   const copy = async (segment: RemoteSegment): Promise<boolean> => {
     const sources = tier.keysOf(segment);
     try {
@@ -36,7 +36,7 @@ export async function tieredSegments(
     }
   };
   return (topicId, partition) =>
-    (catalogue.of({ topicId, partition })?.segments ?? [])
+    (catalog.of({ topicId, partition })?.segments ?? [])
       .filter((each) => each.state === segmentState.copyFinished && each.epochs[0]?.startOffset === each.startOffset)
       .filter((each) => each.sizeBytes > 0)
       .map((each) => ({ entry: entryOf(each), copy: () => copy(each) }));

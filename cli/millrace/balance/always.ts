@@ -1,7 +1,7 @@
 /** Keeps a cluster balanced, without moving partitions for peaks and noise. */
 import { errorName } from '#engine/protocol/errors.ts';
 import { partitionName } from '../../../client/ask-leaders.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { shortcomings } from './explain.ts';
 import { type BalancePlan, measures, sumOf, type TrafficRates, type WeighedCluster } from './model.ts';
@@ -62,7 +62,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
 /** Continuous balancing outlasts every failure of the cluster, but not a missing permission. */
 function isRecoverable(error: unknown): error is Error {
   if (error instanceof KafkaError) return !/AUTH\w+_FAILED/.test(errorName(error.code) ?? '');
-  return error instanceof CommandError || error instanceof NoAnswer;
+  return error instanceof CommandError || error instanceof NoResponse;
 }
 
 /**

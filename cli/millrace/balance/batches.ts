@@ -4,7 +4,7 @@ import { copiedBytes, gainers, type PlannedMove, sumOf } from './model.ts';
 /** An interrupted batch is cancelled, so this is about the most work that is lost, or else one partition. */
 const batchSeconds = 60;
 /** The list of a topic's throttled replicas may have 32,767 characters. */
-const mostMoves = 200;
+const maxMoves = 200;
 
 export interface MoveBatch {
   readonly moves: readonly PlannedMove[];
@@ -16,7 +16,7 @@ export interface MoveBatch {
 /** Bytes of each broker in each direction. */
 class Flows {
   private readonly bytes = new Map<string, number>();
-  most = 0;
+  max = 0;
 
   /** False, and nothing is added, if a broker that has work already would get more than `limit`. */
   add(move: PlannedMove, limit: number, size: (move: PlannedMove) => number): boolean {
@@ -27,7 +27,7 @@ class Flows {
     for (const [key, more] of parts) {
       const sum = (this.bytes.get(key) ?? 0) + more;
       if (sum > 0) this.bytes.set(key, sum);
-      this.most = Math.max(this.most, sum);
+      this.max = Math.max(this.max, sum);
     }
     return true;
   }
@@ -38,7 +38,7 @@ export function batchesOf(moves: readonly PlannedMove[], bytesPerSecond: number)
   const batches: MoveBatch[] = [];
   let waiting: PlannedMove[] = [];
   for (let next = 0; next < moves.length || waiting.length > 0; ) {
-    const offered = [...waiting, ...moves.slice(next, next + mostMoves - waiting.length)];
+    const offered = [...waiting, ...moves.slice(next, next + maxMoves - waiting.length)];
     next += offered.length - waiting.length;
     const flows = new Flows();
     const taken = offered.filter((move) => flows.add(move, bytesPerSecond * batchSeconds, sizeOf));
@@ -57,7 +57,7 @@ export function batchOf(moves: readonly PlannedMove[]): MoveBatch {
 function busiest(moves: readonly PlannedMove[], size: (move: PlannedMove) => number): number {
   const flows = new Flows();
   for (const move of moves) flows.add(move, Infinity, size);
-  return flows.most;
+  return flows.max;
 }
 
 /**
@@ -72,6 +72,6 @@ export function liveBytesPerSecond(moves: readonly PlannedMove[]): number {
 }
 
 /** No run is quicker than its throttle allows. */
-export function leastMs(batches: readonly MoveBatch[], bytesPerSecond: number): number {
+export function minMs(batches: readonly MoveBatch[], bytesPerSecond: number): number {
   return (1000 * sumOf(batches, ({ busiestBytes }) => busiestBytes)) / bytesPerSecond;
 }

@@ -1,12 +1,12 @@
 /** How far a run is, and how long the rest will take. */
 
 import { sizeText } from '../../kit/size-text.ts';
-import { leastMs, type MoveBatch } from './batches.ts';
+import { type MoveBatch, minMs } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
 /** A speed counts as known after so much copying. */
-const leastObservedMs = 5000;
+const minObservedMs = 5000;
 /** What was observed this long ago counts a third as much as the present. */
 const memoryMs = 120_000;
 
@@ -39,7 +39,7 @@ export class RunEstimate {
   }
 
   finishedBatch(tookMs: number, bytesPerSecond: number): void {
-    const ownMs = leastMs([this.batches[this.at++]], Math.max(1, this.speed(bytesPerSecond)));
+    const ownMs = minMs([this.batches[this.at++]], Math.max(1, this.speed(bytesPerSecond)));
     this.overheadMs = Math.min(this.overheadMs, Math.max(0, tookMs - ownMs));
     this.donePart = 0;
     this.lookedMs = null;
@@ -56,7 +56,7 @@ export class RunEstimate {
 
   /** The throttle, until a lower speed was observed. */
   private speed(bytesPerSecond: number): number {
-    if (this.observedMs < leastObservedMs) return bytesPerSecond;
+    if (this.observedMs < minObservedMs) return bytesPerSecond;
     return Math.min(bytesPerSecond, (1000 * this.observedBytes) / this.observedMs);
   }
 
@@ -65,7 +65,7 @@ export class RunEstimate {
     const overheadMs = this.at === 0 ? 0 : this.overheadMs * rest.length;
     const leftAt = (speed: number): string => timeText(Math.max(1, (1000 * bytes) / speed + overheadMs));
     const speed = this.speed(bytesPerSecond);
-    if (this.observedMs < leastObservedMs) return `at least ${leftAt(speed)} left`;
+    if (this.observedMs < minObservedMs) return `at least ${leftAt(speed)} left`;
     if (speed <= 0) return 'no end in sight: the new replicas do not gain on their leaders';
     return `about ${leftAt(speed)} left at ${sizeText(speed)}/s`;
   }

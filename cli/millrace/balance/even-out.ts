@@ -3,7 +3,7 @@ import { type Imbalance, measures } from './model.ts';
 import { firstOfLeader, type Holder, isWorthPassing, type Piece } from './scales.ts';
 
 /** Each round looks at every broker in every measure. Few are needed; the limit bounds the time of a plan. */
-const mostRounds = 40;
+const maxRounds = 40;
 /** What a move costs besides its bytes, so that one move of a gigabyte wins over a thousand of a megabyte. */
 const overheadBytes = 1e6;
 /** After so many partitions in a row that do not help, a search skips one more each time. */
@@ -14,13 +14,13 @@ const misfitPart = 0.5;
 const exchangeSample = 48;
 const exchangePartners = 6;
 /** Partitions that differ by a smaller part do not change places: the next measurement may show them the other way round. */
-const leastDifference = 0.2;
+const minDifference = 0.2;
 
 /** A change of leader copies nothing, so it is tried first. */
 type Means = 'lead' | 'copy';
 
 export function evenOut(members: readonly Holder[]): void {
-  for (let round = 0; round < mostRounds; round++) {
+  for (let round = 0; round < maxRounds; round++) {
     let steps = 0;
     for (const measure of measures.keys()) {
       const mender = new Mender(members, measure);
@@ -142,7 +142,7 @@ class Mender {
         if (bytes >= bestBytes) continue;
         heavy.addPassed(passed.fill(0), from, to, 1);
         light.addPassed(passed, to, from, -1);
-        if (passed[measure] <= leastDifference * heavy.weights[measure]) continue;
+        if (passed[measure] <= minDifference * heavy.weights[measure]) continue;
         if (isWorthPassing(passed, from, to)) [best, bestBytes] = [[heavy, light], bytes];
       }
     }

@@ -115,15 +115,15 @@ export class LiveCluster implements MovableCluster {
     const moving = await listReassignments(this.client);
     const survey = await this.survey();
     const up = upIn(survey);
-    const answers = await Promise.all(up.map(async (broker) => ({ broker, ms: await this.answerMs(broker) })));
-    const slowest = answers.reduce((a, b) => (b.ms > a.ms ? b : a), { broker: -1, ms: 0 });
+    const responses = await Promise.all(up.map(async (broker) => ({ broker, ms: await this.respondToMs(broker) })));
+    const slowest = responses.reduce((a, b) => (b.ms > a.ms ? b : a), { broker: -1, ms: 0 });
     const copying = moves.filter(({ of }) => moving.has(partitionName(of)));
     const lackingBytes = await this.lackingBytes(copying, survey);
     return { up: new Set(up), partitions: survey.partitions, moving, lackingBytes, slowest };
   }
 
   /** The request waits in the same queues as those of clients. */
-  private async answerMs(node: number): Promise<number> {
+  private async respondToMs(node: number): Promise<number> {
     const startMs = performance.now();
     try {
       await this.client.call(apiKey.Metadata, { topics: [] }, { node, timeoutMs: askTimeoutMs });
@@ -168,9 +168,9 @@ export class LiveCluster implements MovableCluster {
         return { topic, partitions: own.map(({ partition }) => partition) };
       });
       const options = { controller: true, isRepeatable: true } as const;
-      const answer = await this.client.call(apiKey.ElectLeaders, { topicPartitions }, options);
-      refuseError(answer.errorCode, 'ElectLeaders');
-      for (const { topic, partitionResult } of answer.replicaElectionResults) {
+      const response = await this.client.call(apiKey.ElectLeaders, { topicPartitions }, options);
+      refuseError(response.errorCode, 'ElectLeaders');
+      for (const { topic, partitionResult } of response.replicaElectionResults) {
         for (const { partitionId, errorCode: code, errorMessage } of partitionResult) {
           if (!harmlessInElections.has(code)) refuseError(code, `the leader of ${topic}-${partitionId}`, errorMessage);
         }

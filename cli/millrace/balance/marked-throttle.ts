@@ -46,7 +46,7 @@ function change(name: string, value: string) {
   return { name, value, configOperation: value === '' ? operation.remove : operation.set };
 }
 
-/** Calls throw KafkaError and NoAnswer. */
+/** Calls throw KafkaError and NoResponse. */
 export class MarkedThrottle {
   private readonly client: Client;
   /** What may be set, whatever a broker that lags behind says. */

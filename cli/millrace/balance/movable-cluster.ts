@@ -14,7 +14,7 @@ export interface ClusterGlance {
   readonly slowest: { readonly broker: number; readonly ms: number };
 }
 
-/** Calls throw KafkaError and NoAnswer. */
+/** Calls throw KafkaError and NoResponse. */
 export interface MovableCluster {
   nowMs(): number;
   /** Ends early when the run is interrupted. */

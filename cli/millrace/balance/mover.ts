@@ -21,14 +21,14 @@ const slowDownAfterMs = 3000;
 const stopAfterMs = 20_000;
 /** The throttle is doubled again after so long without trouble. */
 const speedUpAfterMs = 60_000;
-const mostHalvings = 4;
+const maxHalvings = 4;
 /** A batch that has not come closer to its end for so long never will. */
 const stallMs = 600_000;
 
 export interface MoveSettings {
   /** For each broker, in each direction. */
   readonly bytesPerSecond: number;
-  readonly slowestAnswerMs: number;
+  readonly slowestResponseMs: number;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
@@ -75,7 +75,7 @@ export class Mover {
     await this.run([batchOf(moves)]);
   }
 
-  /** Throws RunStopped, CommandError, KafkaError, NoAnswer. */
+  /** Throws RunStopped, CommandError, KafkaError, NoResponse. */
   async carryOut(moves: readonly PlannedMove[]): Promise<void> {
     if (moves.length > 0) await this.run(batchesOf(moves, this.settings.bytesPerSecond));
   }
@@ -111,7 +111,7 @@ export class Mover {
   private async whenWell(start: ClusterGlance): Promise<ClusterGlance> {
     for (; ; await this.cluster.sleep(longestPauseMs)) {
       const now = await this.cluster.glance([]);
-      const trouble = sufferingIn(now, start, this.settings.slowestAnswerMs);
+      const trouble = sufferingIn(now, start, this.settings.slowestResponseMs);
       await this.react(trouble, []);
       if (trouble === null) return now;
     }
@@ -160,7 +160,7 @@ export class Mover {
         throw stopped(`the moves have not come closer to their end for ${timeText(stallMs)}. Is the throttle too low?`);
       }
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
-      await this.react(sufferingIn(now, start, this.settings.slowestAnswerMs) ?? undone, copying);
+      await this.react(sufferingIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
       if (nowMs - this.saidMs >= progressEveryMs) this.sayProgress(estimate);
       await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pausePerLook * (nowMs - askedMs))));
     }
@@ -179,7 +179,7 @@ export class Mover {
     const troubleMs = nowMs - (this.troubleSinceMs ?? nowMs);
     if (troubleMs >= stopAfterMs) throw stopped(trouble!);
     const sameRateMs = nowMs - this.rateSinceMs;
-    if (Math.min(troubleMs, sameRateMs) >= slowDownAfterMs && this.halvings < mostHalvings) this.halvings++;
+    if (Math.min(troubleMs, sameRateMs) >= slowDownAfterMs && this.halvings < maxHalvings) this.halvings++;
     else if (trouble === null && sameRateMs >= speedUpAfterMs && this.halvings > 0) this.halvings--;
     else return;
     this.rateSinceMs = nowMs;

@@ -1,7 +1,7 @@
 /** Balances a cluster once. */
 import { CommandError } from '../../kit/command-error.ts';
 import { sizeText } from '../../kit/size-text.ts';
-import { batchesOf, leastMs } from './batches.ts';
+import { batchesOf, minMs } from './batches.ts';
 import { shortcomings, stuckSentences, summaryText, timeText } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
 import type { MovableCluster } from './movable-cluster.ts';
@@ -9,7 +9,7 @@ import { Mover, type MoveSettings } from './mover.ts';
 import { planBalance } from './planner.ts';
 
 /** Topics may be created on a leaving broker while it is emptied, if it cannot be cordoned. */
-const mostPasses = 5;
+const maxPasses = 5;
 
 export interface RunSettings extends MoveSettings, BalanceGoals {
   readonly sampleMs: number;
@@ -24,7 +24,7 @@ export function planFor(cluster: WeighedCluster, goals: BalanceGoals): BalancePl
 
 export function planSummary({ moves }: BalancePlan, bytesPerSecond: number): string {
   if (moves.length === 0) return 'Nothing to move.';
-  const ms = leastMs(batchesOf(moves, bytesPerSecond), bytesPerSecond);
+  const ms = minMs(batchesOf(moves, bytesPerSecond), bytesPerSecond);
   return `${summaryText(moves)}${ms === 0 ? '' : `: at least ${timeText(ms)} at ${sizeText(bytesPerSecond)}/s`}.`;
 }
 
@@ -35,7 +35,7 @@ export async function balanceOnce(cluster: MovableCluster, settings: RunSettings
   await mover.finishEarlierRun(sampleMs);
   if (sampleMs > 0) say(`Measuring the traffic for ${timeText(sampleMs)}.`);
   let plan = planFor(await cluster.weigh(sampleMs), settings);
-  for (let pass = 0; pass < mostPasses; pass++) {
+  for (let pass = 0; pass < maxPasses; pass++) {
     if (plan.stuck.length > 0) throw new CommandError(stuckSentences(plan.stuck).join('\n'));
     if (pass > 0 && plan.moves.length === 0) return;
     for (const line of [...shortcomings(plan), planSummary(plan, settings.bytesPerSecond)]) say(line);

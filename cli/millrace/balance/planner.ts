@@ -104,10 +104,10 @@ function spreadOverRacks(piece: Piece, members: readonly Holder[]): void {
 }
 
 /** In the rack with the fewest replicas of the partition, the broker that is furthest below its shares. */
-function bestPlace(piece: Piece, from: Holder, members: readonly Holder[], mostInRack = Infinity): Holder | null {
+function bestPlace(piece: Piece, from: Holder, members: readonly Holder[], maxInRack = Infinity): Holder | null {
   const end = piece.holders[0] === from ? measures.length : firstOfLeader;
   let best: Holder | null = null;
-  let [bestInRack, bestCost] = [mostInRack, Infinity];
+  let [bestInRack, bestCost] = [maxInRack, Infinity];
   for (const to of members) {
     const inRack = piece.inRackOf(to, from);
     if (inRack > bestInRack || piece.holders.includes(to) || !to.hasRoomFor(piece)) continue;

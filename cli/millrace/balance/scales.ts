@@ -9,9 +9,9 @@ const negligible = [1e6, 1e5, 0, 1e5, 0];
  * A step must do this many times more good than harm. The way back would have the opposite ratio, so noise in the
  * measurements does not move a partition to and fro.
  */
-const leastGainPerHarm = 2;
+const minGainPerHarm = 2;
 /** Less is an error of rounding. */
-const leastGain = 1e-12;
+const minGain = 1e-12;
 
 /** A partition, and where the plan has put it so far. */
 export class Piece {
@@ -111,11 +111,11 @@ export class Holder {
   }
 
   setShare(measure: number, share: number, tolerance: number): void {
-    const least = negligible[measure];
-    const unit = Math.max(share, least / tolerance, 1);
+    const min = negligible[measure];
+    const unit = Math.max(share, min / tolerance, 1);
     const band = (part: number): Band => {
       const [low, high] = [share - unit * part, share + unit * part];
-      if (least > 0) return { low, high };
+      if (min > 0) return { low, high };
       // Shares come from a search, and may miss a whole number by a hair.
       const near = Math.round(share * 1e6) / 1e6;
       return { low: Math.min(Math.floor(near), Math.ceil(low)), high: Math.max(Math.ceil(near), Math.floor(high)) };
@@ -167,5 +167,5 @@ export function isWorthPassing(load: Float64Array, from: Holder, to: Holder): bo
     weigh(from.aims[at], from.load[at], -load[at]);
     weigh(to.aims[at], to.load[at], load[at]);
   }
-  return gain > leastGain + leastGainPerHarm * harm;
+  return gain > minGain + minGainPerHarm * harm;
 }

@@ -17,14 +17,14 @@ export interface MoveFlags {
 }
 
 export const defaultTolerancePercent = 10;
-export const defaultSlowestAnswerMs = 1000;
+export const defaultSlowestResponseMs = 1000;
 
 export function runSettings(flags: MoveFlags, signal: AbortSignal, say: (line: string) => void): RunSettings {
   return {
     bytesPerSecond: flags.throttle,
     tolerance: (flags.tolerance ?? defaultTolerancePercent) / 100,
     sampleMs: 1000 * flags.sample,
-    slowestAnswerMs: flags.maxResponseTime ?? defaultSlowestAnswerMs,
+    slowestResponseMs: flags.maxResponseTime ?? defaultSlowestResponseMs,
     leaving: flags.without ?? [],
     evensOut: true,
     signal,

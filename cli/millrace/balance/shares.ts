@@ -22,24 +22,24 @@ export function setShares(
   const dealtCounts = pieces.map(({ holders }) => holders.filter(isDealt).length);
   for (const [measure, name] of measures.entries()) {
     const weightOf = ({ broker }: Holder): number => (name === 'disk' && knowsDisks ? broker.capacityBytes! : 1);
-    let [total, least, most] = [0, 0, 0];
+    let [total, min, max] = [0, 0, 0];
     for (const [at, { holders, weights }] of pieces.entries()) {
       const isOfLeader = measure >= firstOfLeader;
       const count = isOfLeader ? Number(isDealt(holders[0])) : dealtCounts[at];
       total += weights[measure] * count;
-      least += isOfLeader ? 0 : weights[measure] * Math.floor(count / racks.length);
-      most += weights[measure] * Math.ceil(count / racks.length);
+      min += isOfLeader ? 0 : weights[measure] * Math.floor(count / racks.length);
+      max += weights[measure] * Math.ceil(count / racks.length);
     }
     const rackWeights = racks.map((rack) => sumOf(rack, weightOf));
-    for (const [at, part] of divide(total, rackWeights, least, most).entries()) {
+    for (const [at, part] of divide(total, rackWeights, min, max).entries()) {
       for (const holder of racks[at]) holder.setShare(measure, (part * weightOf(holder)) / rackWeights[at], tolerance);
     }
   }
 }
 
 /** Parts of `total` in proportion to the weights, as far as each stays between `least` and `most`. */
-function divide(total: number, weights: readonly number[], least: number, most: number): number[] {
-  const partsAt = (factor: number): number[] => weights.map((each) => Math.min(most, Math.max(least, factor * each)));
+function divide(total: number, weights: readonly number[], min: number, max: number): number[] {
+  const partsAt = (factor: number): number[] => weights.map((each) => Math.min(max, Math.max(min, factor * each)));
   let [low, high] = [0, total / Math.min(...weights)];
   for (let step = 0; step < searchSteps; step++) {
     const middle = (low + high) / 2;

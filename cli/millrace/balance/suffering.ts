@@ -4,7 +4,7 @@ import { namesText } from './explain.ts';
 import type { ClusterGlance } from './movable-cluster.ts';
 
 /** Null if they are not. */
-export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestAnswerMs: number): string | null {
+export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestResponseMs: number): string | null {
   const gone = [...start.up].find((id) => !now.up.has(id));
   if (gone !== undefined) return `broker ${gone} is down`;
   const offline: string[] = [];
@@ -21,5 +21,5 @@ export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestAns
   if (offline.length > 0) return `${some(offline)} lost the leader`;
   if (weaker.length > 0) return `replicas of ${some(weaker)} fell out of sync`;
   const { broker, ms } = now.slowest;
-  return ms > slowestAnswerMs ? `broker ${broker} takes ${Math.round(ms)} ms to answer` : null;
+  return ms > slowestResponseMs ? `broker ${broker} takes ${Math.round(ms)} ms to answer` : null;
 }

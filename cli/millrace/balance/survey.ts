@@ -1,4 +1,4 @@
-/** Asks a cluster what it has, over the public protocol. All calls throw KafkaError and NoAnswer. */
+/** Asks a cluster what it has, over the public protocol. All calls throw KafkaError and NoResponse. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { byTopic, isError, partitionName } from '../../../client/ask-leaders.ts';
@@ -123,9 +123,9 @@ export async function readDisks(
     partitions &&
     [...byTopic(partitions)].map(([topic, own]) => ({ topic, partitions: own.map(({ partition }) => partition) }));
   const options = { node, ...(partitions !== null && { timeoutMs: askTimeoutMs }) };
-  const answer = await client.call(apiKey.DescribeLogDirs, { topics }, options);
-  refuseError(answer.errorCode, `log directories of broker ${node}`);
-  const online = answer.results.filter((each) => each.errorCode === errorCode.NONE);
+  const response = await client.call(apiKey.DescribeLogDirs, { topics }, options);
+  refuseError(response.errorCode, `log directories of broker ${node}`);
+  const online = response.results.filter((each) => each.errorCode === errorCode.NONE);
   const sizeBytes = new Map<string, number>();
   for (const { name: topic, partitions: own } of online.flatMap((each) => each.topics)) {
     for (const { partitionIndex: partition, partitionSize, isFutureKey } of own) {

@@ -7,10 +7,10 @@ const unitsMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600
 /** Timers end at 24 days. */
 const longestIntervalMs = 24 * 86_400_000;
 
-function parseSpan(text: string, mostMs = Number.MAX_SAFE_INTEGER): number {
+function parseSpan(text: string, maxMs = Number.MAX_SAFE_INTEGER): number {
   const [, digits, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text.trim()) ?? [];
   const ms = Number(digits) * (unitsMs[unit] ?? 0);
-  if (ms > mostMs) throw new InvalidArgumentError(`"${text}" is more than ${mostMs / unitsMs.d!}d.`);
+  if (ms > maxMs) throw new InvalidArgumentError(`"${text}" is more than ${maxMs / unitsMs.d!}d.`);
   if (ms > 0) return ms;
   throw new InvalidArgumentError(`"${text}" is not a span of time such as 30s, 15m, 12h or 7d.`);
 }
@@ -70,7 +70,7 @@ export function addCreate(backup: Command, context: Context): void {
     });
 }
 
-export function addUpkeep(backup: Command, context: Context): void {
+export function addMaintenance(backup: Command, context: Context): void {
   const load = () => import('../backup/place-commands.ts');
   const flagsOf = (command: Command) => command.optsWithGlobals<PlaceFlags>();
 

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { addCreate, addUpkeep } from './backup-commands.ts';
+import { addCreate, addMaintenance } from './backup-commands.ts';
 import { addRestore } from './restore.ts';
 
 /** Each function adds a subcommand, and loads the code behind it only when that runs. */
-const subcommands: readonly ((backup: Command, context: Context) => void)[] = [addCreate, addUpkeep, addRestore];
+const subcommands: readonly ((backup: Command, context: Context) => void)[] = [addCreate, addMaintenance, addRestore];
 
 export function addBackup(program: Command, context: Context): void {
   const backup = program

@@ -5,7 +5,7 @@ import { amountText, moveSentence, shortcomings } from '../balance/explain.ts';
 import { type BalancePlan, copiedBytes, measures } from '../balance/model.ts';
 import { balanceOnce, planFor, planSummary } from '../balance/once.ts';
 import {
-  defaultSlowestAnswerMs,
+  defaultSlowestResponseMs,
   defaultTolerancePercent,
   type MoveFlags,
   runSettings,
@@ -16,14 +16,14 @@ import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;
-const rateLimits = { least: 1e3, most: 1e12 };
+const rateLimits = { min: 1e3, max: 1e12 };
 
 /** Bytes a second: `50MB`, `1.5 GiB/s`, `20000000`. */
 export function parseRate(text: string): number {
   const [, digits, prefix = '', binary] = /^(\d+(?:\.\d+)?) ?(?:([kmg])(i)?)?b?(?:\/s)?$/i.exec(text.trim()) ?? [];
   const rate =
     Number(digits) * (binary === undefined ? 1000 : 1024) ** ['', 'k', 'm', 'g'].indexOf(prefix.toLowerCase());
-  if (rate >= rateLimits.least && rate <= rateLimits.most) return Math.round(rate);
+  if (rate >= rateLimits.min && rate <= rateLimits.max) return Math.round(rate);
   throw new InvalidArgumentError(`"${text}" is not a number of bytes from 1kB to 1000GB, such as 50MB.`);
 }
 
@@ -45,7 +45,7 @@ export function withMoving(command: Command, sampleSeconds = 10): Command {
     '--max-response-time <ms>',
     help,
     wholeNumber(1),
-    defaultSlowestAnswerMs,
+    defaultSlowestResponseMs,
   );
   return addDeprecatedFlag(command, '--slowest-answer', '--max-response-time');
 }

@@ -62,8 +62,8 @@ async function change(client: Client, resource: Resource, { set = [], unset = []
   if (configs.length === 0) return;
   const { kind, name: resourceName } = resource;
   const resources = [{ resourceType: resourceTypes[kind], resourceName, configs }];
-  const answer = await client.call(apiKey.IncrementalAlterConfigs, { resources }, target(resource));
-  for (const each of answer.responses) refuseError(each.errorCode, `${kind} ${resourceName}`, each.errorMessage);
+  const response = await client.call(apiKey.IncrementalAlterConfigs, { resources }, target(resource));
+  for (const each of response.responses) refuseError(each.errorCode, `${kind} ${resourceName}`, each.errorMessage);
 }
 
 async function describe(client: Client, resource: Resource): Promise<DescribeConfigsResourceResult[]> {

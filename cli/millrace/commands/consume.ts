@@ -108,10 +108,8 @@ function isolationOf({ committed }: ConsumeOptions): IsolationLevel {
 
 async function endsOf(client: Client, topic: string, isolation: IsolationLevel): Promise<ReadonlyMap<number, number>> {
   const { partitions } = await client.admin.topic(topic);
-  const questions = partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const }));
-  return new Map(
-    (await client.admin.offsets(questions, isolation)).map(({ partition, offset }) => [partition, offset]),
-  );
+  const requests = partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const }));
+  return new Map((await client.admin.offsets(requests, isolation)).map(({ partition, offset }) => [partition, offset]));
 }
 
 function hasReached(reader: RecordReader, ends: ReadonlyMap<number, number>): boolean {

@@ -142,7 +142,7 @@ function bytesCell(name: string, bytes: Uint8Array | null): Row {
 }
 
 function letterRow(letter: DeadLetter, isShort: boolean): Row {
-  const { source, message, target, refusal } = letter;
+  const { source, message, target, refusal: error } = letter;
   const isCut = isShort && message !== null && message.length > messageLength;
   return {
     letter: placeText(letter),
@@ -150,8 +150,8 @@ function letterRow(letter: DeadLetter, isShort: boolean): Row {
     group: letter.group,
     source: source === null ? null : `${source.topic} ${placeText(source)}`,
     ...(isShort
-      ? { target: target !== null && refusal !== null ? `${target} (refused)` : target }
-      : { target, refusal }),
+      ? { target: target !== null && error !== null ? `${target} (refused)` : target }
+      : { target, refusal: error }),
     deliveries: letter.deliveryCount,
     replayed: letter.replayedMs === null ? null : timeText(letter.replayedMs),
     message: isCut ? `${message.slice(0, messageLength - 1)}…` : message,

@@ -3,14 +3,14 @@ import type { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 
-/** Throws KafkaError and NoAnswer. */
+/** Throws KafkaError and NoResponse. */
 export async function schemaWarnings(client: Client): Promise<Obstacle[]> {
   // Loaded only here, because other commands do not need the registry.
   const { registryWarnings } = await import('../../../gateway/registry/warnings.ts');
   return registryWarnings(client, '_schemas');
 }
 
-/** Throws KafkaError and NoAnswer. */
+/** Throws KafkaError and NoResponse. */
 export async function listenerWarnings(client: Client): Promise<Obstacle[]> {
   const ofBroker = async (node: number): Promise<Obstacle[]> => {
     const [configs] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);

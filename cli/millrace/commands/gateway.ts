@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { parseAddresses } from '../../../client/addresses.ts';
 import { connect } from '../../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { ConnectSettings } from '../../../client/settings.ts';
 import { isLoopback } from '../../../engine/base/host-address.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
@@ -74,7 +74,7 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   try {
     await using gateway = await Gateway.start({
       cluster: settings,
-      callers: { ...settings, logIn: undefined, mechanisms },
+      callers: { ...settings, authenticate: undefined, mechanisms },
       listeners,
       hosts: { allowed, isOpen: lendsCertificate },
       schemas: { name: schemasTopic, replicationFactor: 3 },
@@ -133,7 +133,7 @@ async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Pr
     await (await connect(settings)).close();
   } catch (error) {
     if (error instanceof KeyStoreError) throw new CommandError(error.message);
-    if (!(error instanceof NoAnswer || error instanceof KafkaError)) throw error;
+    if (!(error instanceof NoResponse || error instanceof KafkaError)) throw error;
     streams.stderr.write(`${error.message}; requests fail until a broker answers\n`);
   }
 }

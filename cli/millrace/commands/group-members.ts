@@ -48,7 +48,7 @@ export async function printQueues(
     locked,
     paused,
     toDeadLetters: dying,
-    mostDeliveries:
+    maxDeliveries:
       locked === null
         ? null
         : Math.max(

@@ -47,8 +47,8 @@ function suspect(cause: Cause, rebalances: readonly PastRebalance[]): string {
   for (const client of rebalances.flatMap((each) => each[cause].names.map(clientOf))) {
     times.set(client, (times.get(client) ?? 0) + 1);
   }
-  const [most] = [...times].sort(([, a], [, b]) => b - a);
-  return most === undefined || most[1] === 1 ? '' : `, most often ${most[0]} (${most[1]} times)`;
+  const [max] = [...times].sort(([, a], [, b]) => b - a);
+  return max === undefined || max[1] === 1 ? '' : `, most often ${max[0]} (${max[1]} times)`;
 }
 
 export function rebalanceRows(rebalances: readonly PastRebalance[], format: CommonOptions['format']): Row[] {

@@ -11,7 +11,7 @@ import { CommandError } from '../../kit/command-error.ts';
 /** The timestamp of a record that has none. */
 const noTimestamp = -1;
 /** A Date reaches so far from 1970, which is less than some clients write by mistake. */
-const mostDateMs = 8.64e15;
+const maxDateMs = 8.64e15;
 
 export function recordJson(record: ReadRecord): string {
   const { partition, offset, timestampMs, key, value, headers } = record;
@@ -26,7 +26,7 @@ export function recordJson(record: ReadRecord): string {
   });
 }
 
-const timeJson = (ms: number): string | number => (Math.abs(ms) > mostDateMs ? ms : new Date(ms).toISOString());
+const timeJson = (ms: number): string | number => (Math.abs(ms) > maxDateMs ? ms : new Date(ms).toISOString());
 
 /** Bytes that are no text stand beside it in a field of their own. */
 function bytesJson(name: 'key' | 'value', bytes: Uint8Array | null): Readonly<Record<string, string | null>> {

@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import type { StatusCheck } from './status-checks.ts';
@@ -15,14 +15,14 @@ export async function runChecks(
 ): Promise<Obstacle[]> {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(
-    () => late.reject(new NoAnswer('timeout', `No response in ${timeoutMs / 1000} s.`)),
+    () => late.reject(new NoResponse('timeout', `No response in ${timeoutMs / 1000} s.`)),
     timeoutMs,
   );
   const runOne = async ({ subject, run }: StatusCheck): Promise<Obstacle[]> => {
     try {
       return await Promise.race([run(client), late.promise]);
     } catch (error) {
-      if (!(error instanceof KafkaError || error instanceof NoAnswer || error instanceof CommandError)) throw error;
+      if (!(error instanceof KafkaError || error instanceof NoResponse || error instanceof CommandError)) throw error;
       return [{ what: `Could not check ${subject}.`, advice: error.message }];
     }
   };

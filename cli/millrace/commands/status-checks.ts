@@ -9,7 +9,7 @@ import { remoteMetadataReplication } from './tier-status.ts';
 export interface StatusCheck {
   /** Completes the sentence "Could not check …". */
   readonly subject: string;
-  /** May throw KafkaError, NoAnswer and CommandError; `status` then reports that the check did not run. */
+  /** May throw KafkaError, NoResponse and CommandError; `status` then reports that the check did not run. */
   readonly run: (client: Client) => Promise<Obstacle[]>;
 }
 

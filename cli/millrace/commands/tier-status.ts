@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
 import { readTierStatus } from '../../../client/tier-status.ts';
 import { remoteMetadataTopic } from '../../../engine/metadata/image/states.ts';
@@ -29,8 +29,8 @@ export async function describeTier(
   brokers: readonly number[],
 ): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
   if ((await remoteMetadataPartitions(client)) === 0) return { rows: [], warnings: [] };
-  const answers = await Promise.all(brokers.map((node) => describeBroker(client, node)));
-  return { rows: answers.flatMap(({ rows }) => rows), warnings: answers.flatMap(({ warnings }) => warnings) };
+  const responses = await Promise.all(brokers.map((node) => describeBroker(client, node)));
+  return { rows: responses.flatMap(({ rows }) => rows), warnings: responses.flatMap(({ warnings }) => warnings) };
 }
 
 async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
@@ -39,7 +39,7 @@ async function describeBroker(client: Client, node: number): Promise<{ rows: Row
     if (status === null) return { rows: [], warnings: [] };
     return { rows: [rowOf(node, status)], warnings: status.problems.map((problem) => warningOf(node, problem)) };
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     return { rows: [], warnings: [{ what: `Broker ${node} did not tell how its tier does.`, advice: error.message }] };
   }
 }

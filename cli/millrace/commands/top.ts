@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { Command } from 'commander';
-import { NoAnswer } from '../../../client/errors.ts';
+import { NoResponse } from '../../../client/errors.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, cellText, wholeNumber } from '../context.ts';
 import { LiveScreen } from '../top/live-screen.ts';
@@ -67,7 +67,7 @@ async function showLive(watch: ClusterWatch, options: TopOptions, context: Conte
   const refresh = async (): Promise<void> => {
     while (!signal.aborted) {
       const overview = await watch.next().catch((error: unknown) => {
-        if (error instanceof NoAnswer) return `No broker answers: ${cellText(error.message)}`;
+        if (error instanceof NoResponse) return `No broker answers: ${cellText(error.message)}`;
         throw error;
       });
       if (signal.aborted) return;

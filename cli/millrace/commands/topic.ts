@@ -96,7 +96,7 @@ function topicRow({ name, partitions }: KnownTopic, underReplicated: number): Ro
   return {
     topic: name,
     partitions: partitions.length,
-    replicas: partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0),
+    replicas: partitions.reduce((max, { replicas }) => Math.max(max, replicas.length), 0),
     underReplicated,
     offline: partitions.filter(({ leader }) => leader < 0).length,
   };

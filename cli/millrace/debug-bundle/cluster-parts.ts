@@ -16,7 +16,7 @@ import type { Bundle } from './bundle.ts';
 import { hidden } from './secrets.ts';
 
 /** Further groups are only listed. */
-const mostGroups = 500;
+const maxGroups = 500;
 const topicsPerRequest = 500;
 const loadMs = 1000;
 const pageMs = 15_000;
@@ -36,9 +36,9 @@ export async function addCluster(bundle: Bundle, client: Client): Promise<void> 
   ]);
 }
 
-function accepted<Answer extends { readonly errorCode: number }>(answer: Answer): Answer {
-  refuseError(answer.errorCode, 'the request');
-  return answer;
+function accepted<Response extends { readonly errorCode: number }>(response: Response): Response {
+  refuseError(response.errorCode, 'the request');
+  return response;
 }
 
 async function addBroker(bundle: Bundle, client: Client, node: number, host: string, clusterId: string): Promise<void> {
@@ -123,7 +123,7 @@ async function topicsOf(client: Client): Promise<object[]> {
   for (let from = 0; from < topics.length; from += topicsPerRequest) {
     const some = topics.slice(from, from + topicsPerRequest);
     const resources = some.map(({ name }): ConfigResource => ({ type: resourceType.topic, name }));
-    const configs = await orRefusal(describeConfigs(client, resources));
+    const configs = await orRejection(describeConfigs(client, resources));
     for (const [at, topic] of some.entries()) {
       described.push({
         ...topic,
@@ -138,19 +138,19 @@ async function topicsOf(client: Client): Promise<object[]> {
 async function groupsOf(client: Client): Promise<object[]> {
   const listed = await client.admin.groups();
   const groups: object[] = [];
-  for (const group of listed.slice(0, mostGroups)) {
+  for (const group of listed.slice(0, maxGroups)) {
     const { groupId } = group;
     const offsets = groupOffsets(client, groupId).then((all) => all.map(({ metadata: _, ...rest }) => rest));
     const parts = [describeGroup(client, groupId), offsets, rebalancesOf(client, groupId)];
-    const [description, committed, rebalances] = await Promise.all(parts.map(orRefusal<unknown>));
+    const [description, committed, rebalances] = await Promise.all(parts.map(orRejection<unknown>));
     groups.push({ ...group, description, committed, rebalances });
   }
-  return [...groups, ...listed.slice(mostGroups)];
+  return [...groups, ...listed.slice(maxGroups)];
 }
 
 /** What the cluster refuses for one item does not cost the others. */
-function orRefusal<T>(answer: Promise<T>): Promise<T | string> {
-  return answer.catch((error: unknown) => {
+function orRejection<T>(response: Promise<T>): Promise<T | string> {
+  return response.catch((error: unknown) => {
     if (error instanceof KafkaError) return error.message;
     throw error;
   });

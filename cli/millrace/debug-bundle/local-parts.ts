@@ -8,7 +8,7 @@ import type { Bundle } from './bundle.ts';
 
 const logTailBytes = 8 * 1024 * 1024;
 /** For each log directory. */
-const mostFiles = 20_000;
+const maxFiles = 20_000;
 
 /** Environment variables are left out, because containers get their passwords there. */
 export function machineFacts(): object {
@@ -35,8 +35,8 @@ export async function addNodeFiles(bundle: Bundle, folder: string, file: string)
   directories.delete('');
   for (const [at, directory] of [...directories].entries()) {
     await bundle.add(`${folder}/files-${at + 1}.txt`, () => {
-      const lines = [...filesIn(directory, 1).take(mostFiles + 1)];
-      return [...lines.slice(0, mostFiles).sort(), ...(lines.length > mostFiles ? ['and more'] : []), ''].join('\n');
+      const lines = [...filesIn(directory, 1).take(maxFiles + 1)];
+      return [...lines.slice(0, maxFiles).sort(), ...(lines.length > maxFiles ? ['and more'] : []), ''].join('\n');
     });
   }
 }

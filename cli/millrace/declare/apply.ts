@@ -69,15 +69,15 @@ export async function apply(
   // Nothing is changed before the cluster has looked at all that it can check.
   for (const step of steps) await step.check?.();
   if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
-  const questions = steps.flatMap(({ question }) => question ?? []);
+  const requests = steps.flatMap(({ question }) => question ?? []);
   if (options.prune && removalCount > 0) {
     if (options.yes && declared.doubts.length > 0) {
       throw new CommandError(`Nothing was changed, because the files may be incomplete: ${declared.doubts[0]}`);
     }
-    questions.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
+    requests.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
   }
-  if (questions.length > 0 && !options.yes) {
-    tell(`${questions.join('\n')} (y/n)`);
+  if (requests.length > 0 && !options.yes) {
+    tell(`${requests.join('\n')} (y/n)`);
     if (!(await isConfirmed(context.streams.stdin)))
       throw new CommandError('Nothing was changed. In scripts, add --yes.');
   }
@@ -91,7 +91,7 @@ function planningOf(declared: Declared, sources: Sources, options: ApplyOptions)
   const properties =
     options.commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(options.commandConfig);
   const settings = { ...clientSettings(properties), bootstrap: options.server, clientId: 'millrace-apply' };
-  const jaas = settings.logIn === undefined ? undefined : properties.get('sasl.jaas.config');
+  const jaas = settings.authenticate === undefined ? undefined : properties.get('sasl.jaas.config');
   return {
     ...sources,
     declared,
@@ -99,7 +99,7 @@ function planningOf(declared: Declared, sources: Sources, options: ApplyOptions)
     ownUser: jaas === undefined ? undefined : parseJaas(jaas)[0]?.options.get('username'),
     prunesProtected: options.pruneProtected === true,
     noteKept: options.prune ? sources.note : () => {},
-    logsIn: logInTester(settings),
+    authenticates: loginTester(settings),
   };
 }
 
@@ -112,8 +112,8 @@ function counted(count: number, noun: string): string {
 }
 
 function show({ action, kind, name, details }: Difference, context: Context): void {
-  const [sign, colour] = ({ add: ['+', 'green'], change: ['~', 'yellow'], remove: ['-', 'red'] } as const)[action];
-  context.say(context.style(colour, `${sign} ${kind} ${printable(name)}`));
+  const [sign, color] = ({ add: ['+', 'green'], change: ['~', 'yellow'], remove: ['-', 'red'] } as const)[action];
+  context.say(context.style(color, `${sign} ${kind} ${printable(name)}`));
   for (const detail of details) context.say(`    ${printable(detail)}`);
 }
 
@@ -169,12 +169,12 @@ async function firstDifference(planning: Planning): Promise<string | undefined> 
   }
 }
 
-function logInTester(settings: ConnectSettings): Planning['logsIn'] {
+function loginTester(settings: ConnectSettings): Planning['authenticates'] {
   return async (name, mechanism, password) => {
-    if (settings.logIn === undefined) return undefined;
-    const logIn = async () => new ScramClient(mechanism, { name, password, isToken: false }, digests);
+    if (settings.authenticate === undefined) return undefined;
+    const login = async () => new ScramClient(mechanism, { name, password, isToken: false }, digests);
     try {
-      await (await connect({ ...settings, logIn })).close();
+      await (await connect({ ...settings, authenticate: login })).close();
       return true;
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;

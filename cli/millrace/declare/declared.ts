@@ -16,7 +16,7 @@ import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 
 /** Lists of principals and topics multiply. */
-const mostRules = 1_000_000;
+const maxRules = 1_000_000;
 
 /** As Apache Kafka's commands write the entity that stands for all others. */
 export const defaultName = '<default>';
@@ -109,7 +109,7 @@ export class Declared {
   addRule(rule: RuleContent): void {
     this.kinds.add('acls');
     this.rules.set(contentOf(rule), rule);
-    if (this.rules.size > mostRules) throw new CommandError(`the files make more than ${mostRules} ACLs`);
+    if (this.rules.size > maxRules) throw new CommandError(`the files make more than ${maxRules} ACLs`);
   }
 
   allow(principal: string, operations: readonly (AclOperation | 'All')[], resources: Resources): void {

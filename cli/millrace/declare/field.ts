@@ -5,9 +5,9 @@ import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 
 import { didYouMean } from '../../../engine/base/similar-word.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-const mostFileBytes = 16 * 1024 * 1024;
+const maxFileBytes = 16 * 1024 * 1024;
 /** Aliases repeat what they name, so a short file could stand for billions of values. */
-const mostValues = 5_000_000;
+const maxValues = 5_000_000;
 
 /** Scalars stay text: `9223372036854775807`, `0.10` and `no` reach the broker as they were written. */
 type Value = string | null | readonly Field[] | ReadonlyMap<string, Field>;
@@ -53,11 +53,11 @@ export class Field {
     return this.isAbsent ? undefined : this.text();
   }
 
-  wholeNumber(least: number, most: number): number | undefined {
+  wholeNumber(min: number, max: number): number | undefined {
     if (this.isAbsent) return undefined;
     const text = this.text().trim();
-    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-    return this.refuse(`must be a whole number from ${least} to ${most}, and is "${text}"`);
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    return this.refuse(`must be a whole number from ${min} to ${max}, and is "${text}"`);
   }
 
   isTrue(): boolean {
@@ -110,8 +110,8 @@ export class Field {
 /** Takes UTF-8, and UTF-16 with its mark as Windows saves it. Throws CommandError. */
 export function readText(path: string): string {
   try {
-    const bytes = readAtMost(path, mostFileBytes + 1);
-    if (bytes.length > mostFileBytes) throw new Error(`it has more than ${mostFileBytes / 1024 / 1024} MB`);
+    const bytes = readAtMost(path, maxFileBytes + 1);
+    if (bytes.length > maxFileBytes) throw new Error(`it has more than ${maxFileBytes / 1024 / 1024} MB`);
     const mark = bytes.toString('hex', 0, 2);
     const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8';
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll('\r\n', '\n');
@@ -121,11 +121,11 @@ export function readText(path: string): string {
 }
 
 /** Pipes and devices do not tell their size. */
-function readAtMost(path: string, mostBytes: number): Buffer {
+function readAtMost(path: string, maxBytes: number): Buffer {
   const descriptor = openSync(path, 'r');
   try {
     const chunks: Buffer[] = [];
-    for (let total = 0; total < mostBytes; ) {
+    for (let total = 0; total < maxBytes; ) {
       const chunk = Buffer.allocUnsafe(64 * 1024);
       const count = readSync(descriptor, chunk);
       if (count === 0) break;
@@ -167,7 +167,7 @@ class TreeBuilder {
     const countBefore = this.valueCount;
     const value = this.valueOf(node, here);
     this.valueCount += 1;
-    if (this.valueCount > mostValues) here.refuse(`makes the file larger than ${mostValues} values`);
+    if (this.valueCount > maxValues) here.refuse(`makes the file larger than ${maxValues} values`);
     const anchor = (node as { anchor?: string } | null)?.anchor;
     if (anchor !== undefined) this.anchors.set(anchor, { value, valueCount: this.valueCount - countBefore });
     return new Field(this.file, line, name, value);

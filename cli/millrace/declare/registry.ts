@@ -23,24 +23,24 @@ export class Registry {
 
   /** Undefined: the subject or the schema is not there. Throws CommandError. */
   async find<T>(method: string, path: string, body?: object): Promise<T | undefined> {
-    const { status, answer } = await this.exchange(method, path, body);
-    return status === 404 && typeof answer?.error_code === 'number' && answer.error_code > 40_400
+    const { status, response } = await this.exchange(method, path, body);
+    return status === 404 && typeof response?.error_code === 'number' && response.error_code > 40_400
       ? undefined
-      : this.accepted<T>(path, status, answer);
+      : this.accepted<T>(path, status, response);
   }
 
   /** Throws CommandError. */
   async call<T>(method: string, path: string, body?: object): Promise<T> {
-    const { status, answer } = await this.exchange(method, path, body);
-    return this.accepted<T>(path, status, answer);
+    const { status, response } = await this.exchange(method, path, body);
+    return this.accepted<T>(path, status, response);
   }
 
-  private accepted<T>(path: string, status: number, answer: Answer): T {
-    if (status === 200) return answer as T;
-    throw new CommandError(`${this.address}${path}: ${answer?.message ?? 'refused'} (status ${status})`);
+  private accepted<T>(path: string, status: number, response: Response): T {
+    if (status === 200) return response as T;
+    throw new CommandError(`${this.address}${path}: ${response?.message ?? 'refused'} (status ${status})`);
   }
 
-  private async exchange(method: string, path: string, body?: object): Promise<{ status: number; answer: Answer }> {
+  private async exchange(method: string, path: string, body?: object): Promise<{ status: number; response: Response }> {
     try {
       const response = await fetch(`${this.address}${path}`, {
         method,
@@ -50,7 +50,7 @@ export class Registry {
       });
       const isJson = response.headers.get('content-type')?.includes('json') === true;
       if (!isJson) throw new Error(`its answer has status ${response.status} and is no JSON`);
-      return { status: response.status, answer: (await response.json()) as Answer };
+      return { status: response.status, response: (await response.json()) as Response };
     } catch (error) {
       const { message } = ((error as Error).cause ?? error) as Error;
       throw new CommandError(`no schema registry answers at ${this.address}: ${message}`);
@@ -58,4 +58,4 @@ export class Registry {
   }
 }
 
-type Answer = { readonly error_code?: number; readonly message?: string } | null;
+type Response = { readonly error_code?: number; readonly message?: string } | null;

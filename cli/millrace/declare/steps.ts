@@ -45,11 +45,11 @@ export interface Planning extends Sources {
   /** Tells why `--prune` keeps something. */
   noteKept(text: string): void;
   /** Undefined: the listener does not let a client try. */
-  logsIn(user: string, mechanism: ScramMechanism, password: string): Promise<boolean | undefined>;
+  authenticates(user: string, mechanism: ScramMechanism, password: string): Promise<boolean | undefined>;
 }
 
 /** Controllers refuse requests that need more than 10,000 records. */
-const mostWeight = 2000;
+const maxWeight = 2000;
 
 /** Cuts things into lists that fit into one request each. */
 export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
@@ -59,7 +59,7 @@ export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => numb
     const weight = weightOf(thing);
     if (weight > room) {
       lists.push([]);
-      room = mostWeight;
+      room = maxWeight;
     }
     lists.at(-1)!.push(thing);
     room -= weight;

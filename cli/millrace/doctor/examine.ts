@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { type Address, addressText } from '../../../client/addresses.ts';
 import type { KnownBroker } from '../../../client/broker.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { describeMembers } from '../../../client/quorum.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -60,8 +60,8 @@ async function* examineMembers(
   placeOf: (nodeId: number) => PropertyLine | null,
   protection: Protection,
 ): AsyncGenerator<Finding, void, void> {
-  const answer = await askMetadata(broker);
-  if (answer === null) {
+  const response = await askMetadata(broker);
+  if (response === null) {
     yield bad({
       what: `${addressText(address)} closes the connection when it is asked for the cluster's members`,
       advice:
@@ -69,7 +69,7 @@ async function* examineMembers(
     });
     return;
   }
-  const { clusterId, members } = answer;
+  const { clusterId, members } = response;
   yield good(
     `cluster ${clusterId ?? '(without an id)'} has ${members.length} ${members.length === 1 ? 'broker' : 'brokers'}`,
   );
@@ -86,7 +86,7 @@ async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGener
       yield { isGood: true, isWarning: true, ...warning };
     }
   } catch (error) {
-    if (!(error instanceof KafkaError) && !(error instanceof NoAnswer)) throw error;
+    if (!(error instanceof KafkaError) && !(error instanceof NoResponse)) throw error;
     yield good(`the controllers cannot be examined (${error.message})`);
   }
 }
@@ -98,7 +98,7 @@ async function askMetadata(
     const { clusterId, brokers } = await broker.call(apiKey.Metadata, { topics: [] }, { timeoutMs: probeTimeoutMs });
     return { clusterId, members: brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port })) };
   } catch (error) {
-    if (error instanceof NoAnswer && error.reason === 'disconnected') return null;
+    if (error instanceof NoResponse && error.reason === 'disconnected') return null;
     throw error;
   }
 }
@@ -137,8 +137,8 @@ async function isSomebodyElse(broker: KnownBroker, nodeId: number, clusterId: st
   const request = { clientSoftwareName: 'millrace-doctor', clientSoftwareVersion: '1', clusterId, nodeId };
   const firstVersionWithIds = 5;
   if (broker.versionOf(apiKey.ApiVersions) < firstVersionWithIds) return false;
-  const answer = await broker.call(apiKey.ApiVersions, request, { timeoutMs: probeTimeoutMs });
-  return answer.errorCode === errorCode.REBOOTSTRAP_REQUIRED;
+  const response = await broker.call(apiKey.ApiVersions, request, { timeoutMs: probeTimeoutMs });
+  return response.errorCode === errorCode.REBOOTSTRAP_REQUIRED;
 }
 
 const good = (what: string): Finding => ({ isGood: true, what });

@@ -5,7 +5,7 @@ import { connect as connectTls, type PeerCertificate } from 'node:tls';
 import { type Address, addressText } from '../../../client/addresses.ts';
 import { KnownBroker } from '../../../client/broker.ts';
 import type { ConnectionOptions } from '../../../client/connection.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { ConnectSettings } from '../../../client/settings.ts';
 import { TlsClient } from '../../../engine/io/net/tls-client.ts';
 
@@ -16,7 +16,7 @@ const options: ConnectionOptions = {
   clientId: 'millrace-doctor',
   connectTimeoutMs: probeTimeoutMs,
   requestTimeoutMs: probeTimeoutMs,
-  maxAnswerBytes: 64 * 1024 * 1024,
+  maxResponseBytes: 64 * 1024 * 1024,
 };
 
 export type Reached =
@@ -40,28 +40,28 @@ export async function resolveName(host: string): Promise<readonly string[] | nul
 }
 
 /** The client's settings for TLS and log-ins. */
-export type Protection = Pick<ConnectSettings, 'tls' | 'logIn'>;
+export type Protection = Pick<ConnectSettings, 'tls' | 'authenticate'>;
 
 /** Connects as a client does. The broker's connection is the caller's to close. */
-export async function reach(address: Address, { tls, logIn }: Protection): Promise<Reached> {
+export async function reach(address: Address, { tls, authenticate }: Protection): Promise<Reached> {
   if ((await resolveName(address.host)) === null) {
     return { kind: 'unknown-name', why: `this machine finds no address for the name ${address.host}` };
   }
   try {
     const secured = tls && (async () => new TlsClient(await tls()));
-    return { kind: 'kafka', broker: await KnownBroker.connect(address, { ...options, tls: secured, logIn }) };
+    return { kind: 'kafka', broker: await KnownBroker.connect(address, { ...options, tls: secured, authenticate }) };
   } catch (error) {
-    if (!(error instanceof NoAnswer) && !(error instanceof KafkaError)) throw error;
-    if (error instanceof NoAnswer && error.reason === 'unreachable') return unreachable(address, error);
-    const isRefused = error instanceof KafkaError && logIn !== undefined;
-    if (isRefused || (error instanceof NoAnswer && error.reason === 'insecure')) {
+    if (!(error instanceof NoResponse) && !(error instanceof KafkaError)) throw error;
+    if (error instanceof NoResponse && error.reason === 'unreachable') return unreachable(address, error);
+    const isRefused = error instanceof KafkaError && authenticate !== undefined;
+    if (isRefused || (error instanceof NoResponse && error.reason === 'insecure')) {
       return { kind: 'insecure', why: error.message };
     }
     return (await speaksTls(address)) ?? (await speaksHttp(address)) ?? { kind: 'mute', why: error.message };
   }
 }
 
-function unreachable(address: Address, error: NoAnswer): Reached {
+function unreachable(address: Address, error: NoResponse): Reached {
   const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
   const where = addressText(address);
   if (code === 'ECONNREFUSED') return { kind: 'refused', why: `nothing listens on ${where}` };

@@ -5,7 +5,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
-import { NoAnswer, refuseError } from '../../../client/errors.ts';
+import { NoResponse, refuseError } from '../../../client/errors.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 
 const prefix = 'millrace-lease-';
@@ -24,7 +24,7 @@ export interface LeaseClaim {
 /** Null removes a field, and a claim without fields no longer exists. */
 export type ClaimChange = Partial<Omit<LeaseClaim, 'id'>>;
 
-/** Writes are totally ordered, and a read sees a prefix of them. All calls throw KafkaError and NoAnswer. */
+/** Writes are totally ordered, and a read sees a prefix of them. All calls throw KafkaError and NoResponse. */
 export interface ClaimStore {
   read(): Promise<LeaseClaim[]>;
   /** Is never sent twice, but may still take effect after it has thrown. */
@@ -108,7 +108,7 @@ export class ClusterClaims implements ClaimStore {
 
   private async nextBroker(): Promise<number> {
     const { brokers } = await this.client.call(apiKey.Metadata, { topics: [] }, { timeoutMs: requestTimeoutMs });
-    if (brokers.length === 0) throw new NoAnswer('unreachable', 'no broker is up');
+    if (brokers.length === 0) throw new NoResponse('unreachable', 'no broker is up');
     return brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)[this.failureCount % brokers.length]!;
   }
 }

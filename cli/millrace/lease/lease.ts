@@ -3,7 +3,7 @@
  * it holds the lease if no other live claim is visible then. Of two commands, the later one always sees the earlier one.
  */
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ClaimChange, ClaimStore, LeaseClaim } from './claims.ts';
 import { holderText, type LeaseHolder } from './holder.ts';
@@ -43,7 +43,7 @@ export class LeaseLost extends CommandError {}
 
 function isTransient(error: unknown): error is Error {
   if (error instanceof KafkaError) return error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE;
-  return error instanceof NoAnswer && error.reason !== 'closed';
+  return error instanceof NoResponse && error.reason !== 'closed';
 }
 
 /** One command's use of the lease. */
@@ -81,7 +81,7 @@ export class Lease {
 
   /**
    * Call this before each change to the cluster: after it, no other command gets the lease for `leaseExpiryMs`. Throws
-   * LeaseLost, KafkaError and NoAnswer.
+   * LeaseLost, KafkaError and NoResponse.
    */
   confirm(): Promise<void> {
     return this.retried(retryTimeoutMs, () => this.renew());
@@ -175,7 +175,7 @@ export class Lease {
       const claims = await store.read();
       if (claims.some(({ id, renewal }) => id === this.id && renewal === this.renewal)) return claims;
     }
-    throw new NoAnswer('timeout', 'the broker does not show the claim that the controller has accepted');
+    throw new NoResponse('timeout', 'the broker does not show the claim that the controller has accepted');
   }
 
   /** One at a time, because each waits to read its own value. */
@@ -217,7 +217,7 @@ export class Lease {
     try {
       await this.retried(releaseTimeoutMs, () => this.withdraw());
     } catch (error) {
-      if (!(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+      if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
       this.request.say(`The lease could not be released, and expires by itself: ${error.message}`);
     }
   }

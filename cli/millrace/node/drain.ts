@@ -89,8 +89,8 @@ async function cordon(work: NodeWork, id: number): Promise<void> {
   try {
     await alterConfigs(work.client, brokerResource(id), { set: new Map([[cordonKey, '*']]) });
   } catch (error) {
-    const refusals: readonly number[] = [errorCode.INVALID_CONFIG, errorCode.INVALID_REQUEST];
-    if (!(error instanceof KafkaError && refusals.includes(error.code))) throw error;
+    const errors: readonly number[] = [errorCode.INVALID_CONFIG, errorCode.INVALID_REQUEST];
+    if (!(error instanceof KafkaError && errors.includes(error.code))) throw error;
     work.say(`Going on without a cordon, so new topics may still use the broker: ${error.text}`);
   }
 }
@@ -125,9 +125,9 @@ async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter
   if (isBroker) {
     await work.waitFor(`broker ${id} is unregistered`, async () => {
       if (!(await work.survey()).brokers.some((each) => each.id === id)) return null;
-      const answer = await work.client.call(apiKey.UnregisterBroker, { brokerId: id }, { controller: true });
-      if (answer.errorCode !== errorCode.BROKER_ID_NOT_REGISTERED) {
-        refuseError(answer.errorCode, `broker ${id}`, answer.errorMessage);
+      const response = await work.client.call(apiKey.UnregisterBroker, { brokerId: id }, { controller: true });
+      if (response.errorCode !== errorCode.BROKER_ID_NOT_REGISTERED) {
+        refuseError(response.errorCode, `broker ${id}`, response.errorMessage);
       }
       return 'the brokers have not heard of it yet';
     });

@@ -2,7 +2,7 @@
 import { listAll, type ObjectInfo, type UnfinishedUpload } from '../../../engine/base/object-store.ts';
 import { hasSegmentMark } from '../../../engine/base/segment-mark.ts';
 import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
-import type { Catalogue } from '../../../engine/remote/catalogue.ts';
+import type { Catalog } from '../../../engine/remote/catalogue.ts';
 import { type RemoteSegment, segmentState, tieredKey } from '../../../engine/remote/segment-metadata.ts';
 import type { Gap } from './gaps.ts';
 
@@ -10,7 +10,7 @@ export interface TierView {
   readonly clusterId: string;
   /** By id; `leaderEpochs` by partition. */
   readonly topics: ReadonlyMap<string, { readonly name: string; readonly leaderEpochs: readonly number[] }>;
-  readonly catalogue: Catalogue;
+  readonly catalog: Catalog;
 }
 
 export interface CheckRules {
@@ -55,12 +55,12 @@ export interface Comparison {
   readonly view: TierView;
 }
 
-function* segmentsOf({ catalogue }: TierView): Generator<RemoteSegment> {
-  for (const partition of catalogue.partitions()) yield* partition.segments;
+function* segmentsOf({ catalog }: TierView): Generator<RemoteSegment> {
+  for (const partition of catalog.partitions()) yield* partition.segments;
 }
 
-function stateIn({ catalogue }: TierView, segment: RemoteSegment): number | undefined {
-  return catalogue.of(segment)?.get(segment.segmentId)?.state;
+function stateIn({ catalog }: TierView, segment: RemoteSegment): number | undefined {
+  return catalog.of(segment)?.get(segment.segmentId)?.state;
 }
 
 /**

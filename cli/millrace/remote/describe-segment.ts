@@ -5,7 +5,7 @@ import type { SegmentName, SegmentStore, StoredSegment } from '../../../engine/b
 import { decodeManifestDescription } from '../../../engine/buckets/aiven/manifest.ts';
 import { parseEpochs } from '../../../engine/log/epoch-checkpoint.ts';
 import { batchLastOffset, batchMaxTimestamp, batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
-import { hasBatchHeader, leastBatchBytes, StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
+import { hasBatchHeader, minBatchBytes, StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
 import { epochsBetween } from '../../../engine/remote/lineage.ts';
 import { type RemoteSegment, segmentState } from '../../../engine/remote/segment-metadata.ts';
 
@@ -38,7 +38,7 @@ async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<Fac
     const bytes = rest.length === 0 ? piece : joinedBytes([rest, piece]);
     while (at < bytes.length && hasBatchHeader(bytes, at, bytes.length)) {
       const batchBytes = batchSizeBytes(bytes, at);
-      if (batchBytes < leastBatchBytes(bytes, at)) throw damaged(store, segment, 'has a corrupt batch');
+      if (batchBytes < minBatchBytes(bytes, at)) throw damaged(store, segment, 'has a corrupt batch');
       header.open(bytes, at, endOffset + 1);
       endOffset = batchLastOffset(header.bytes, header.at);
       maxTimestampMs = Math.max(maxTimestampMs, batchMaxTimestamp(header.bytes, header.at));

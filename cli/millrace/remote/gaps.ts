@@ -1,8 +1,8 @@
 // Finds the offsets of tiered partitions that are neither on disk nor listed in `__remote_log_metadata`.
 import type { Client } from '../../../client/client.ts';
 import type { Place } from '../../../client/list-offsets.ts';
-import { readCatalogue } from '../../../client/remote-metadata.ts';
-import type { Catalogue } from '../../../engine/remote/catalogue.ts';
+import { readCatalog } from '../../../client/remote-metadata.ts';
+import type { Catalog } from '../../../engine/remote/catalogue.ts';
 import { type InclusiveRange, provenLogStart } from '../../../engine/remote/missing-offsets.ts';
 import { segmentState, type TieredPartition } from '../../../engine/remote/segment-metadata.ts';
 
@@ -15,19 +15,19 @@ export async function findGaps(client: Client, partitions: readonly TieredPartit
     client.admin.offsets(partitions.map(({ topic, partition }) => ({ topic, partition, at })));
   // In this order, segments that are tiered or deleted meanwhile do not look like gaps.
   const localStarts = await offsetsAt('earliest-local');
-  const catalogue = await readCatalogue(client);
+  const catalog = await readCatalog(client);
   const starts = await offsetsAt('earliest');
   return partitions.flatMap(({ topic, topicId, partition }, at) => {
     const name = { topic, topicId, partition };
-    const startOffset = provenLogStart(catalogue.deletedRanges(name), starts[at].offset);
-    return gapsIn(catalogue, { ...name, startOffset, endOffset: localStarts[at].offset - 1 });
+    const startOffset = provenLogStart(catalog.deletedRanges(name), starts[at].offset);
+    return gapsIn(catalog, { ...name, startOffset, endOffset: localStarts[at].offset - 1 });
   });
 }
 
-function gapsIn(catalogue: Catalogue, range: Gap): Gap[] {
+function gapsIn(catalog: Catalog, range: Gap): Gap[] {
   const gaps: Gap[] = [];
   let offset = range.startOffset;
-  for (const { state, startOffset, endOffset } of catalogue.of(range)?.segments ?? []) {
+  for (const { state, startOffset, endOffset } of catalog.of(range)?.segments ?? []) {
     if (state !== segmentState.copyFinished || startOffset > range.endOffset) continue;
     if (startOffset > offset) gaps.push({ ...range, startOffset: offset, endOffset: startOffset - 1 });
     offset = Math.max(offset, endOffset + 1);

@@ -69,7 +69,7 @@ async function unlistedSegments(
     keys.add(key);
     names.set(segment.segmentId, segment);
   }
-  const listed = view.catalogue.of(partition);
+  const listed = view.catalog.of(partition);
   return [...names.values()].filter((name) => {
     const state = listed?.get(name.segmentId)?.state ?? segmentState.copyStarted;
     const isWhole = store.keysOf({ ...name, customMetadata: null }).every((key) => keys.has(key));

@@ -1,6 +1,6 @@
 // What the cluster says about its tier, and the store that a broker's configuration names.
 import type { Client } from '../../../client/client.ts';
-import { readCatalogue, remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
+import { readCatalog, remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
@@ -36,12 +36,12 @@ export async function viewOf(client: Client): Promise<TierView> {
   if ((await remoteMetadataPartitions(client)) === 0) {
     throw new CommandError('The topic __remote_log_metadata is not there: no topic is tiered, or access is denied.');
   }
-  const catalogue = await readCatalogue(client);
+  const catalog = await readCatalog(client);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
   const topics = (await client.admin.allTopics()).map(({ id, name, partitions }) => {
     return [id, { name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) }] as const;
   });
-  return { clusterId: clusterId ?? '', topics: new Map(topics), catalogue };
+  return { clusterId: clusterId ?? '', topics: new Map(topics), catalog };
 }
 
 /** Each partition among `named` that the cluster still has, once. */

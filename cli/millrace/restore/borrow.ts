@@ -4,7 +4,7 @@ import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { fetchStored } from '../../../client/read-stored.ts';
-import { readCatalogue, writeRemoteEvents } from '../../../client/remote-metadata.ts';
+import { readCatalog, writeRemoteEvents } from '../../../client/remote-metadata.ts';
 import { backOff } from '../../../client/with-retries.ts';
 import { isReadOnlyError } from '../../../engine/base/object-store.ts';
 import { borrowedMetadata } from '../../../engine/buckets/custom-metadata.ts';
@@ -87,12 +87,12 @@ export async function publish(
 ) {
   const topics = plan.topics.filter(({ isAtOnce }) => isAtOnce);
   if (topics.length === 0) return;
-  const catalogue = topics.some(({ isBegun }) => isBegun) ? await readCatalogue(client) : null;
+  const catalog = topics.some(({ isBegun }) => isBegun) ? await readCatalog(client) : null;
   const prefix = place.objects.address.slice(plan.target.tierAddress!.length) + folders.segments;
   const segments = topics.flatMap((topic) =>
     topic.partitions.flatMap(({ records, borrowed }) => {
       const name = { topic: topic.name, topicId: ids.get(topic)!, partition: records.partition };
-      const known = catalogue?.of(name)?.segments.filter(({ state }) => state === segmentState.copyFinished);
+      const known = catalog?.of(name)?.segments.filter(({ state }) => state === segmentState.copyFinished);
       const starts = new Set(known?.map(({ startOffset }) => startOffset));
       return borrowed
         .filter(({ startOffset }) => !starts.has(startOffset))

@@ -34,8 +34,8 @@ export async function carryOut(
   watcher: Watcher,
 ): Promise<RestoreOutcome> {
   const client = lanes[0]!;
-  const refusal = plan.nextProducerId === null ? null : await skipProducerIds(client, plan.nextProducerId);
-  const warnings = refusal === null ? [] : [refusal];
+  const error = plan.nextProducerId === null ? null : await skipProducerIds(client, plan.nextProducerId);
+  const warnings = error === null ? [] : [error];
   const pins = await pin(place, plan);
   const topicIds = new Map<PlannedTopic, string>();
   await inParallel(plan.topics, requestsAtOnce, async (topic) => {

@@ -75,9 +75,9 @@ export async function restore(command: Command, context: Context): Promise<void>
         throw new CommandError('Nothing was restored. To go on with the differences above, add --accept-differences');
       }
       const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
-      const mostLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
+      const maxLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
       const withLanes = (lanes: readonly Client[]): Promise<void> =>
-        lanes.length >= Math.min(mostLanes, partitionCount)
+        lanes.length >= Math.min(maxLanes, partitionCount)
           ? run(lanes, place, plan, report, context)
           : context.withClient(command, (lane) => withLanes([...lanes, lane]));
       return withLanes([client]);

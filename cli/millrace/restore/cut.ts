@@ -41,7 +41,7 @@ interface PendingHere extends Pending {
 }
 
 /** A transaction that hangs has no marker, so the search for one must end somewhere. */
-const mostTailBatches = 100_000;
+const maxTailBatches = 100_000;
 
 const isMarker = ({ kind }: BatchFacts): boolean => kind === 'commit' || kind === 'abort';
 
@@ -84,7 +84,7 @@ export class Cutter {
     // A marker in time shows that everything before it was in time, also a record with a timestamp from the future.
     if (!this.isPast || (isMarker(batch) && timeMs <= this.atMs)) this.moveTo(batch.nextOffset);
     if (!this.isPast) return true;
-    if (this.tail.length >= mostTailBatches) return false;
+    if (this.tail.length >= maxTailBatches) return false;
     return this.awaited === null ? this.hasTransactions || this.open.size > 0 : this.awaited.size > 0;
   }
 

@@ -13,11 +13,11 @@ import { CommandError } from '../../kit/command-error.ts';
 export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;
 
 /** Only asks where the log ends. */
-const question = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
+const request = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
 
 /** Other brokers see a request without markers, and do nothing. Throws CommandError for those. */
 export async function sendStep(client: Client, step: StepTarget & Partial<RestoreBatchesRequest>, to: CallOptions) {
-  const restoreBatches = { ...question, ...step };
+  const restoreBatches = { ...request, ...step };
   const response = await client.call(apiKey.WriteTxnMarkers, { restoreBatches }, { ...to, isRepeatable: true });
   if (response.restoreResult !== undefined) return response.restoreResult;
   const broker = to.node === undefined ? `The leader of ${partitionName(step)}` : `Broker ${to.node}`;
@@ -27,8 +27,8 @@ export async function sendStep(client: Client, step: StepTarget & Partial<Restor
 /** Throws CommandError unless all these brokers would take a restore from this client. Nothing is written. */
 export async function checkBrokers(client: Client, nodes: readonly number[]): Promise<void> {
   for (const node of nodes) {
-    const answer = await sendStep(client, { topic: '', partition: 0, source: '' }, { node });
-    if (answer.errorCode === errorCode.CLUSTER_AUTHORIZATION_FAILED) {
+    const response = await sendStep(client, { topic: '', partition: 0, source: '' }, { node });
+    if (response.errorCode === errorCode.CLUSTER_AUTHORIZATION_FAILED) {
       throw new CommandError('A restore needs the permission Alter on the cluster, and this user does not have it');
     }
   }
@@ -42,9 +42,9 @@ export function askLeader(
   return withRetries(
     async (isRetry) => {
       if (isRetry) await client.admin.topic(step.topic);
-      const answer = await sendStep(client, step, { leaderOf: step });
-      refuseError(answer.errorCode, `partition ${partitionName(step)}`, answer.errorMessage);
-      return answer;
+      const response = await sendStep(client, step, { leaderOf: step });
+      refuseError(response.errorCode, `partition ${partitionName(step)}`, response.errorMessage);
+      return response;
     },
     { fatalCodes: [errorCode.CORRUPT_MESSAGE] },
   );

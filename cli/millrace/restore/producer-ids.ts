@@ -23,7 +23,7 @@ export function firstProducerId(highestInBackup: bigint, nowMs: number): bigint 
 
 /**
  * For a restore that creates no topic. The controller skips producer ids only when it creates a restored topic, so this
- * creates a temporary one. Returns a warning if the cluster refuses a step, otherwise null. Throws NoAnswer.
+ * creates a temporary one. Returns a warning if the cluster refuses a step, otherwise null. Throws NoResponse.
  */
 export async function skipProducerIds(client: Client, nextProducerId: bigint): Promise<string | null> {
   const name = `_millrace_restore_${randomUUID()}`;

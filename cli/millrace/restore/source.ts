@@ -19,7 +19,7 @@ import { markerBatch } from './made-batches.ts';
 /** One request to a leader has about so much, or one larger batch. */
 const chunkBytes = 4 * 1024 * 1024;
 /** No request to a broker with the default socket.request.max.bytes could carry a larger batch. */
-const mostBatchBytes = 100 * 1024 * 1024;
+const maxBatchBytes = 100 * 1024 * 1024;
 
 export interface Scan {
   readonly cutter: Cutter;
@@ -174,7 +174,7 @@ export class BackedPartition {
       pieces = [bytes.subarray(walk.at)];
       heldBytes = bytes.length - walk.at;
       wantedBytes = Math.max(chunkBytes, heldBytes < batchHeaderBytes ? 0 : view.batchSizeBytes(bytes, walk.at));
-      if (wantedBytes > mostBatchBytes) throw damaged(`has a batch of ${wantedBytes} bytes`);
+      if (wantedBytes > maxBatchBytes) throw damaged(`has a batch of ${wantedBytes} bytes`);
       yield bytes.subarray(from, walk.at);
     }
     for await (const piece of this.store.fetch(this.stored(segment), { startBytes: 0 })) {

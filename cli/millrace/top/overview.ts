@@ -1,6 +1,6 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoAnswer, refuseError } from '../../../client/errors.ts';
+import { KafkaError, NoResponse, refuseError } from '../../../client/errors.ts';
 import { addUp, clientKey, type LoadRates, loadRates, readLoad } from '../../../client/load.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -42,7 +42,7 @@ export class ClusterWatch {
     this.client = client;
   }
 
-  /** Throws KafkaError and NoAnswer if the cluster as a whole refuses, or is silent. */
+  /** Throws KafkaError and NoResponse if the cluster as a whole refuses, or is silent. */
   async next(): Promise<Overview> {
     const cluster = await this.client.call(apiKey.DescribeCluster, { includeFencedBrokers: true }, { timeoutMs });
     refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
@@ -65,7 +65,7 @@ export class ClusterWatch {
       return rates;
     } catch (error) {
       const isRefused = error instanceof KafkaError && error.code === errorCode.CLUSTER_AUTHORIZATION_FAILED;
-      if (isRefused || !(error instanceof KafkaError || error instanceof NoAnswer)) throw error;
+      if (isRefused || !(error instanceof KafkaError || error instanceof NoResponse)) throw error;
       return error.message;
     }
   }

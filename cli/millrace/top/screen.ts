@@ -15,11 +15,11 @@ interface Table {
 
 const figureWidth = 10;
 
-/** The overview as lines: at most `mostRows` for each table but that of brokers, and `height` in all. */
-export function screenOf(overview: Overview, mostRows: number, height: number, withShards = false): ScreenLine[] {
+/** The overview as lines: at most `maxRows` for each table but that of brokers, and `height` in all. */
+export function screenOf(overview: Overview, maxRows: number, height: number, withShards = false): ScreenLine[] {
   const tables = tablesOf(overview);
   if (withShards) tables.splice(1, 0, shardTable(overview));
-  const wanted = tables.map(({ rows }, at) => (at === 0 ? rows.length : Math.min(rows.length, mostRows)));
+  const wanted = tables.map(({ rows }, at) => (at === 0 ? rows.length : Math.min(rows.length, maxRows)));
   const shown = share(height - 1 - 2 * tables.length, wanted);
   const sum = (key: 'bytesIn' | 'bytesOut'): string =>
     bytesText(overview.brokers.reduce((all, { load }) => all + (load?.[key] ?? 0), 0));

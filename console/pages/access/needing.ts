@@ -1,13 +1,13 @@
-import { Refusal } from '../../refusal.ts';
+import { Rejection } from '../../refusal.ts';
 
 const notPermitted = 40301;
 
 /** Names the missing permission if the cluster refuses a request for want of one. */
-export async function needing<Answer>(operation: string, request: Promise<Answer>): Promise<Answer> {
+export async function needing<Response>(operation: string, request: Promise<Response>): Promise<Response> {
   try {
     return await request;
   } catch (error) {
-    if (!(error instanceof Refusal) || error.code !== notPermitted) throw error;
+    if (!(error instanceof Rejection) || error.code !== notPermitted) throw error;
     throw new Error(`You are not authorized: this needs ${operation} on the cluster.`);
   }
 }

@@ -15,7 +15,7 @@ interface Permissions extends RuleSet {
   readonly hasAuthorizer: boolean;
 }
 
-const mostShown = 500;
+const maxShown = 500;
 
 const load = () => needing('Describe', ask<Permissions>('/console/api/permissions'));
 
@@ -73,7 +73,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
       )}
       <Table
         heads={['User', 'Permission', 'Operation', 'Resource', 'Host', '']}
-        rows={found?.slice(0, mostShown).map((rule) => [
+        rows={found?.slice(0, maxShown).map((rule) => [
           <span class="name">{rule.principal}</span>,
           rule.permission === 'ALLOW' ? <span class="good">allowed</span> : <span class="bad">denied</span>,
           wordsOf(rule.operation),
@@ -93,8 +93,8 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
         ])}
         empty={wanted === '' ? emptyText(known) : 'No matching ACLs.'}
       />
-      {(found?.length ?? 0) > mostShown && (
-        <p class="soft">{count(found!.length - mostShown)} more. Filter by user or resource to see them.</p>
+      {(found?.length ?? 0) > maxShown && (
+        <p class="soft">{count(found!.length - maxShown)} more. Filter by user or resource to see them.</p>
       )}
     </Card>
   );
@@ -117,8 +117,8 @@ function NewRule({ added }: { readonly added: () => void }) {
       const rule = ruleIn(form);
       // Other permissions may have come since the page was loaded.
       const warning = warningToAdd(rule, await load());
-      const question = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
-      if (warning !== '' && !(await agreed(question))) return;
+      const request = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
+      if (warning !== '' && !(await agreed(request))) return;
       await needing('Alter', ask(`${await restRoot()}/acls`, 'POST', rule));
       form.reset();
       setResource('TOPIC');

@@ -56,7 +56,7 @@ export function Quotas() {
     [],
     refreshMs,
   );
-  const [refusal, run, isBusy] = useAction();
+  const [error, run, isBusy] = useAction();
   const [chosen, choose] = useState<Quota>();
   const [savedCount, setSavedCount] = useState(0);
   const saved = (): void => {
@@ -73,7 +73,7 @@ export function Quotas() {
     });
   return (
     <>
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       <Changes>
         <QuotaForm
           key={`${savedCount} ${chosen === undefined ? '' : JSON.stringify(chosen.entity)}`}

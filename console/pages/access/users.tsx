@@ -18,7 +18,7 @@ const refreshMs = 5000;
 
 export function Users() {
   const { value, problem, reload } = useData(() => needing('Describe', ask<readonly User[]>(path)), [], refreshMs);
-  const [refusal, run, isBusy] = useAction();
+  const [error, run, isBusy] = useAction();
   /** The user whose password is being changed. */
   const [chosen, choose] = useState<string>();
   const [done, setDone] = useState('');
@@ -36,7 +36,7 @@ export function Users() {
     });
   return (
     <>
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       <Changes>
         <UserForm key={chosen ?? ''} name={chosen} saved={saved} cancelled={() => choose(undefined)} />
       </Changes>

@@ -23,7 +23,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const query = new URLSearchParams({ group, partition: String(from.partition), offset: String(from.offset) });
   const address = `${lettersAddress(topic)}?${query}`;
   const { value, problem, reload } = useData(() => ask<Letters>(address), [address]);
-  const [refusal, run, isBusy] = useAction();
+  const [error, run, isBusy] = useAction();
   const [done, setDone] = useState('');
   const button: ButtonFor = (text, action, kind = '') => {
     const act = async (): Promise<void> => {
@@ -44,7 +44,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
   return (
     <>
       <h2>{topic}</h2>
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       <Done text={done} />
       <Card title="Dead letters">
         <form class="row" onSubmit={search}>

@@ -13,14 +13,14 @@ import { NewMessage } from './write.tsx';
 
 export function Messages({ topic }: { readonly topic: string }) {
   const { shown, empty, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } = useRecords(topic);
-  const [refusal, run] = useAction();
+  const [error, run] = useAction();
   /** A record that is written again. */
   const [draft, setDraft] = useState<Message>();
   const writeAgain = (message: Message) => run(async () => setDraft(await exactly(message)));
   return (
     <>
       <Search start={start} isBusy={isBusy} />
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       <Card>
         {shown === undefined && problem === '' && <Loading />}
         {shown !== undefined && <Shown messages={shown} empty={empty} writeAgain={writeAgain} />}

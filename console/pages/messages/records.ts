@@ -40,7 +40,7 @@ export interface Records {
   readonly exactly: (message: Message) => Promise<Message>;
 }
 
-const mostLive = 500;
+const maxLive = 500;
 
 const newest = (a: Message, b: Message): number => b.timestamp - a.timestamp || b.offset - a.offset;
 
@@ -59,9 +59,9 @@ export function useRecords(topic: string): Records {
   };
   const read = (from: string, isMore: boolean, more = '') =>
     run(async () => {
-      const answer = await ask<Found>(`${address}?${query(from)}${more}`);
-      const records = from === 'last' ? answer.records.toSorted(newest) : answer.records;
-      setFound(answer);
+      const response = await ask<Found>(`${address}?${query(from)}${more}`);
+      const records = from === 'last' ? response.records.toSorted(newest) : response.records;
+      setFound(response);
       setShown((before = []) => (isMore ? [...before, ...records] : records));
     });
   const stop = (): void => {
@@ -80,7 +80,7 @@ export function useRecords(topic: string): Records {
     setShown([]);
     source.current = new EventSource(`${path`/topics/${topic}/events`}?${query('latest')}`);
     source.current.onmessage = ({ data }) =>
-      setShown((now = []) => [readJson(data) as Message, ...now].slice(0, mostLive));
+      setShown((now = []) => [readJson(data) as Message, ...now].slice(0, maxLive));
   };
   useEffect(() => stop, []);
   const goOn = (): void => {

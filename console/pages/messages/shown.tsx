@@ -50,10 +50,10 @@ export function Shown({ messages, empty, writeAgain }: ShownProps) {
   );
 }
 
-const mostInline = 200;
+const maxInline = 200;
 
 function shortened(text: string): string {
-  return text.length > mostInline ? `${text.slice(0, mostInline)}…` : text;
+  return text.length > maxInline ? `${text.slice(0, maxInline)}…` : text;
 }
 
 /** A line that opens. What is in it may be long, so it is made only then. */
@@ -67,7 +67,7 @@ function Value({ message, writeAgain }: { readonly message: Message; readonly wr
       </summary>
       {isOpen && (
         <div class="opened">
-          {textOf(key, keyType).length > mostInline && (
+          {textOf(key, keyType).length > maxInline && (
             <>
               <h4>Key</h4>
               <pre>{textOf(key, keyType, 2)}</pre>

@@ -5,7 +5,7 @@ import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit, textIn } from '../../forms.ts';
 import { readJson, writeJson } from '../../json-text.ts';
 import { Card, Done, Problem } from '../../parts.tsx';
-import { Refusal } from '../../refusal.ts';
+import { Rejection } from '../../refusal.ts';
 import { base64Of, type Header, headerText, type Message, textOf } from './message.ts';
 
 /** Formats of keys and values, by what the server calls them. */
@@ -59,14 +59,14 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
         edited.includes(part) ? partOf(form, part, draft) : originalOf(draft!, part);
       // An edited part names its schema itself, and readers would believe the old header.
       const outdated = edited.map((part) => `__${part}_schema_id`);
-      const answer = await ask<Written>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
+      const response = await ask<Written>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
         ...dataOf('key'),
         ...dataOf('value'),
         headers: headers.filter((each) => !(outdated.includes(each.name) && draft?.headers.includes(each))),
         ...(partition !== '' && { partition_id: Number(partition) }),
       });
-      if (answer.error_code !== 200) throw new Refusal(answer.error_code, answer.message ?? '');
-      setDone(`Produced to partition ${answer.partition_id} at offset ${answer.offset}.`);
+      if (response.error_code !== 200) throw new Rejection(response.error_code, response.message ?? '');
+      setDone(`Produced to partition ${response.partition_id} at offset ${response.offset}.`);
       written();
     }),
   );

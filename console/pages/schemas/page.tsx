@@ -114,11 +114,11 @@ function Compatibility({ subject }: { readonly subject: string }) {
   const address = path`/config/${pathName(subject)}`;
   const load = () => ask<{ compatibilityLevel: string }>(`${address}?defaultToGlobal=true`);
   const { value, problem, reload } = useData(load, [subject]);
-  const [refusal, run] = useAction();
+  const [error, run] = useAction();
   const change = (level: string) => run(() => ask(address, 'PUT', { compatibility: level }).then(reload));
   return (
     <Card>
-      <Problem text={refusal || problem} />
+      <Problem text={error || problem} />
       <label>
         Compatibility of new versions
         <select

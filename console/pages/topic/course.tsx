@@ -8,7 +8,7 @@ import { count } from '../../texts.ts';
 
 type Values = readonly (number | null)[];
 
-interface TopicCourse {
+interface TopicTimeline {
   readonly atMs: readonly number[];
   readonly written: Values;
   readonly groups: readonly { readonly name: string; readonly behind: Values }[];
@@ -24,12 +24,12 @@ interface TopicCourse {
 }
 
 /** More lines cannot be told apart. */
-const mostLines = 8;
-const mostEvents = 200;
+const maxLines = 8;
+const maxEvents = 200;
 
 /** The last hours of a topic on one time axis. */
-export function Course({ topic }: { readonly topic: string }) {
-  const load = () => ask<TopicCourse>(path`/console/api/topics/${topic}/history`);
+export function Scenario({ topic }: { readonly topic: string }) {
+  const load = () => ask<TopicTimeline>(path`/console/api/topics/${topic}/history`);
   const { value, problem } = useData(load, [topic], 10_000);
   return (
     <>
@@ -47,11 +47,11 @@ export function Course({ topic }: { readonly topic: string }) {
 }
 
 const whole = (value: number): string => count(Math.round(value));
-const highest = (values: Values): number => values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0);
+const highest = (values: Values): number => values.reduce<number>((max, value) => Math.max(max, value ?? 0), 0);
 
-function Charts({ topic, course }: { readonly topic: string; readonly course: TopicCourse }) {
-  const { atMs, written, groups, nodes } = course;
-  const furthest = groups.toSorted((a, b) => highest(b.behind) - highest(a.behind)).slice(0, mostLines);
+function Charts({ topic, course: timeline }: { readonly topic: string; readonly course: TopicTimeline }) {
+  const { atMs, written, groups, nodes } = timeline;
+  const furthest = groups.toSorted((a, b) => highest(b.behind) - highest(a.behind)).slice(0, maxLines);
   const shared = { atMs, sync: topic };
   return (
     <>
@@ -64,7 +64,7 @@ function Charts({ topic, course }: { readonly topic: string; readonly course: To
       {furthest.length > 0 && (
         <Chart
           {...shared}
-          title={`Consumer lag${groups.length > mostLines ? `, top ${mostLines} groups` : ''}`}
+          title={`Consumer lag${groups.length > maxLines ? `, top ${maxLines} groups` : ''}`}
           lines={furthest.map(({ name, behind }) => ({ name, values: behind }))}
           show={whole}
         />
@@ -73,18 +73,18 @@ function Charts({ topic, course }: { readonly topic: string; readonly course: To
         {...shared}
         title="Leaders per broker"
         lines={nodes
-          .slice(0, mostLines)
+          .slice(0, maxLines)
           .map(({ node, leads }) => ({ name: node < 0 ? 'no leader' : `node ${node}`, values: leads }))}
         show={whole}
         isStepped
       />
-      <Events course={course} />
+      <Events course={timeline} />
       <p class="soft">This server keeps twelve hours of history in memory, until it restarts.</p>
     </>
   );
 }
 
-function Events({ course: { changes, rebalances } }: { readonly course: TopicCourse }) {
+function Events({ course: { changes, rebalances } }: { readonly course: TopicTimeline }) {
   const nodeText = (node: number): string => (node < 0 ? 'no leader' : `node ${node}`);
   const events = [
     ...changes.map(({ atMs, partition, from, to }) => ({
@@ -98,7 +98,7 @@ function Events({ course: { changes, rebalances } }: { readonly course: TopicCou
     <Card title="Events">
       <Table
         heads={['Time', 'Event', 'Details']}
-        rows={events.slice(0, mostEvents).map(({ atMs, what, text }) => [<Time ms={atMs} />, what, text])}
+        rows={events.slice(0, maxEvents).map(({ atMs, what, text }) => [<Time ms={atMs} />, what, text])}
         empty="No partition changed its leader, and no group rebalanced."
       />
     </Card>

@@ -35,7 +35,7 @@ function sizeOf(partitions: readonly Partition[]): string {
 
 export function Partitions({ topic }: { readonly topic: string }) {
   const { value, problem, reload } = useData(() => loadPartitions(topic), [topic], 5000);
-  const [refusal, run, isBusy] = useAction();
+  const [error, run, isBusy] = useAction();
   const more = onSubmit((form) =>
     run(async () => {
       await ask((await restRoot()) + path`/topics/${topic}`, 'PATCH', {
@@ -47,7 +47,7 @@ export function Partitions({ topic }: { readonly topic: string }) {
   );
   return (
     <>
-      <Problem text={problem || refusal} />
+      <Problem text={problem || error} />
       {value !== undefined && (
         <Facts
           facts={{

@@ -1,7 +1,7 @@
 import { PatternError } from './nodes.ts';
 import { parsePattern } from './parse.ts';
 import { type PatternProgram, programOf } from './program.ts';
-import { mostEffort, run } from './run.ts';
+import { maxEffort, run } from './run.ts';
 
 /** The texts of a match's groups. The first is the whole match; those of groups that did not match are null. */
 export type Groups = readonly (string | null)[];
@@ -25,13 +25,13 @@ export class JavaPattern {
 
   /** Whether the whole text matches. Throws PatternEffortError. */
   matches(text: string): boolean {
-    return run(this.program, codesOf(text), 0, true, { left: mostEffort }) !== null;
+    return run(this.program, codesOf(text), 0, true, { left: maxEffort }) !== null;
   }
 
   /** Replaces each match in the text. Throws PatternEffortError. */
   replaceAll(text: string, replacement: (groups: Groups) => string): string {
     const codes = codesOf(text);
-    const effort = { left: mostEffort };
+    const effort = { left: maxEffort };
     const partOf = (from: number, to: number): string =>
       codes
         .slice(from, to)

@@ -18,7 +18,7 @@ export function parsePattern(text: string): ParsedPattern {
 }
 
 /** More parts within each other than anyone writes. */
-const mostDepth = 200;
+const maxDepth = 200;
 
 const lineEnds: ReadonlySet<number> = new Set([0x0a, 0x0d, 0x85, 0x2028, 0x2029]);
 const [lineFeed, carriageReturn] = [0x0a, 0x0d];
@@ -63,7 +63,7 @@ class Parser {
   }
 
   private either(): PatternNode {
-    if (++this.depth > mostDepth) throw new PatternError(`more than ${mostDepth} groups are within each other`);
+    if (++this.depth > maxDepth) throw new PatternError(`more than ${maxDepth} groups are within each other`);
     const ways = [this.sequence()];
     while (this.source.take('|')) ways.push(this.sequence());
     this.depth--;
@@ -214,9 +214,9 @@ class Parser {
     const text = source.until('}');
     const [, min, comma, max] = /^([0-9]{1,9})(?:(,)([0-9]{1,9})?)?$/.exec(text) ?? [];
     if (min === undefined) throw new PatternError(`{${text}} is no repetition`);
-    const most = comma === undefined ? min : (max ?? Number.POSITIVE_INFINITY);
-    if (Number(most) < Number(min)) throw new PatternError(`{${text}} ends before it begins`);
-    return [Number(min), Number(most)];
+    const maximum = comma === undefined ? min : (max ?? Number.POSITIVE_INFINITY);
+    if (Number(maximum) < Number(min)) throw new PatternError(`{${text}} ends before it begins`);
+    return [Number(min), Number(maximum)];
   }
 }
 

@@ -38,7 +38,7 @@ export interface PatternProgram {
 }
 
 /** Repetitions such as `{1,1000}` are written out. */
-const mostSteps = 50_000;
+const maxSteps = 50_000;
 
 export function programOf({ node, groupCount }: ParsedPattern): PatternProgram {
   const writer = new Writer(groupCount);
@@ -58,7 +58,7 @@ class Writer {
   }
 
   write(node: PatternNode): void {
-    if (this.steps.length > mostSteps) throw new PatternError('it is too long when its repetitions are written out');
+    if (this.steps.length > maxSteps) throw new PatternError('it is too long when its repetitions are written out');
     if (node.kind === 'letter') this.steps.push({ op: 'letter', letters: node.letters });
     else if (node.kind === 'edge') this.steps.push({ op: 'edge', edge: node.edge });
     else if (node.kind === 'again') this.again(node);

@@ -5,9 +5,9 @@ import type { PatternProgram, PatternStep } from './program.ts';
 export class PatternEffortError extends Error {}
 
 /** Steps for one text: some ten milliseconds. */
-export const mostEffort = 200_000;
+export const maxEffort = 200_000;
 
-/** What is left of `mostEffort`. */
+/** What is left of `maxEffort`. */
 export interface Effort {
   left: number;
 }

@@ -24,7 +24,7 @@ import { LeaderHints } from '../leader-hints.ts';
 import { ProduceCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { type Participant, refusalOf, takePart } from '../take-part.ts';
+import { errorOf, type Participant, takePart } from '../take-part.ts';
 import { throttle } from '../throttle.ts';
 
 /**
@@ -98,7 +98,7 @@ export function produceHandler(api: ApiRow, { services }: ListenerContext<Broker
         return true;
       }
       if (produce.count > 0) return services.produce.start(produce, resume);
-      produce.answer();
+      produce.respond();
       return true;
     },
   };
@@ -144,18 +144,16 @@ class ServedProduce extends ProduceCall {
       const topicRow = byId
         ? topics.findById(this.bytes, nameStart)
         : topics.findByName(this.bytes, nameStart, nameBytes);
-      const refusal = mayUseId
-        ? this.refusalOf(topicRow, byId, access)
-        : errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+      const code = mayUseId ? this.errorOf(topicRow, byId, access) : errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
       while (view.nextPartition()) {
-        if (refusal === 0) this.planPartition(topicRow, byId);
-        else this.results = added(this.results, new PartitionResult(view.partition, refusal));
+        if (code === 0) this.planPartition(topicRow, byId);
+        else this.results = added(this.results, new PartitionResult(view.partition, code));
       }
     }
   }
 
   /** 0, or the refusal if the sender may not write to the current topic, whether the topic exists or not. */
-  private refusalOf(topicRow: TopicRow, byId: boolean, access: Access): number {
+  private errorOf(topicRow: TopicRow, byId: boolean, access: Access): number {
     if (access.isFree || (byId && topicRow < 0)) return 0;
     const { topicNameStart: start, topicNameBytes: length } = view;
     const name = topicRow < 0 ? decodeUtf8(this.bytes, start, start + length) : this.services.topics.nameOf(topicRow);
@@ -227,7 +225,7 @@ class ServedProduce extends ProduceCall {
     });
     admissions.asked(participant);
     takePart(services, request, participant, partitions, (codes, verifiedAtMs) => {
-      admissions.answered(participant, results, codes, verifiedAtMs);
+      admissions.onResponse(participant, results, codes, verifiedAtMs);
       this.enterVerified(participant, codes, verifiedAtMs);
     });
   }
@@ -240,7 +238,7 @@ class ServedProduce extends ProduceCall {
     const transactionVersion = adds ? 2 : 0;
     for (const [index, { from, result, shard, length }] of transactional.entries()) {
       const isSame = batchProducerId(bytes, from) === producerId && batchProducerEpoch(bytes, from) === epoch;
-      const refused = refusalOf(codes[index]!, participant, knowsAbortable);
+      const refused = errorOf(codes[index]!, participant, knowsAbortable);
       const code = isSame ? refused : errorCode.INVALID_PRODUCER_ID_MAPPING;
       const mayComeAgain = code === errorCode.NOT_ENOUGH_REPLICAS || code === errorCode.CONCURRENT_TRANSACTIONS;
       if (code !== 0 && !mayComeAgain) {
@@ -254,7 +252,7 @@ class ServedProduce extends ProduceCall {
       services.produce.start(this, start);
     };
     if (this.count > 0) start();
-    else this.answer();
+    else this.respond();
   }
 
   protected batchCompleted(index: number, code: number, baseOffset: number, logAppendTimeMs: number): void {
@@ -284,13 +282,13 @@ class ServedProduce extends ProduceCall {
 
   protected allCompleted(): void {
     try {
-      this.answer();
+      this.respond();
     } catch (error) {
       this.services.fail(this.request, error);
     }
   }
 
-  answer(): void {
+  respond(): void {
     const { request, services, results, acks } = this;
     const { exchange } = request;
     for (const result of results) count(services, result);
@@ -299,21 +297,21 @@ class ServedProduce extends ProduceCall {
     if (acks === 0) {
       // With acks=0 there is no answer: the client learns of a failure because its connection is closed.
       if (results.some((result) => result.errorCode !== 0)) exchange.abort('a produce with acks=0 failed');
-      else exchange.answer([]);
+      else exchange.respond([]);
       return;
     }
-    request.answerEncoded((writer) => {
+    request.respondEncoded((writer) => {
       responseWriter.begin(writer, request.version, this.topics.length);
       let next = 0;
       for (const { nameStart, nameBytes, partitionCount } of this.topics) {
         responseWriter.topic(this.names, nameStart, nameBytes, partitionCount);
-        for (const end = next + partitionCount; next < end; next++) this.answerPartition(results[next]!);
+        for (const end = next + partitionCount; next < end; next++) this.respondToPartition(results[next]!);
       }
       responseWriter.end(throttleMs, this.hints?.endpoints ?? noErrors);
     });
   }
 
-  private answerPartition(result: PartitionResult): void {
+  private respondToPartition(result: PartitionResult): void {
     const { request, services } = this;
     const { row, errorCode: code } = result;
     services.metrics.countError(request.api.key, code);

@@ -43,7 +43,7 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
         services,
         context,
         // Followers limit their fetches by their own configuration.
-        exchange.isOfReplica ? view.maxBytes : mostBytes(request, services),
+        exchange.isOfReplica ? view.maxBytes : maxBytes(request, services),
         resume,
       );
     },
@@ -51,7 +51,7 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
 }
 
 /** The limit of an answer for a consumer. A quota lowers it to what the consumer may use at once. */
-function mostBytes(request: Request, { config, quotas }: BrokerServices): number {
+function maxBytes(request: Request, { config, quotas }: BrokerServices): number {
   const { values } = config();
   const bytes = Math.min(view.maxBytes, values.number('fetch.max.bytes'));
   return quotas.has('consumer_byte_rate')

@@ -5,7 +5,7 @@ import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { ListOffsetsAnswer, ListOffsetsItem } from '../partition-questions.ts';
+import type { ListOffsetsItem, ListOffsetsResult } from '../partition-questions.ts';
 
 /**
  * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), greatest
@@ -31,28 +31,28 @@ const placesSince: ReadonlyMap<bigint, number> = new Map([
   [-6n, 11],
 ]);
 
-type PartitionAnswer = Init<ListOffsetsPartitionResponse>;
+type PartitionResult = Init<ListOffsetsPartitionResponse>;
 
 export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, services, respond) => {
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
-  const items: OwnerItem<ListOffsetsItem, ListOffsetsAnswer>[] = [];
-  const answers = new Map<string, Map<number, PartitionAnswer>>();
+  const items: OwnerItem<ListOffsetsItem, ListOffsetsResult>[] = [];
+  const responses = new Map<string, Map<number, PartitionResult>>();
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
   for (const [name, partitions] of withoutRepetition(request)) {
-    const answered = new Map<number, PartitionAnswer>();
-    answers.set(name, answered);
+    const responded = new Map<number, PartitionResult>();
+    responses.set(name, responded);
     const topicRow = services.topics.findByNameString(name);
     for (const [index, asked] of partitions) {
       const code = isolationIsKnown ? checkTimestamp(asked, context.version) : errorCode.UNKNOWN_SERVER_ERROR;
       const reader = { onlyOfLeader, currentLeaderEpoch: asked?.currentLeaderEpoch };
       const place = code === 0 ? placeOf(services, topicRow, index, reader) : code;
       if (typeof place === 'number') {
-        answered.set(index, { partitionIndex: index, errorCode: place });
+        responded.set(index, { partitionIndex: index, errorCode: place });
         continue;
       }
       // This reserves its place, so that the answer lists partitions in the order of the request.
-      answered.set(index, { partitionIndex: index });
+      responded.set(index, { partitionIndex: index });
       items.push({
         owner: place.owner,
         item: {
@@ -61,7 +61,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
           currentLeaderEpoch: asked!.currentLeaderEpoch,
           timestampMs: Number(asked!.timestamp),
         },
-        answered: (answer) => answered.set(index, answerOf(index, answer, context.version)),
+        onResponse: (response) => responded.set(index, responseOf(index, response, context.version)),
       });
     }
   }
@@ -75,7 +75,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
       timeoutMs: request.timeoutMs,
     }),
     done: () =>
-      respond({ topics: [...answers].map(([name, answered]) => ({ name, partitions: [...answered.values()] })) }),
+      respond({ topics: [...responses].map(([name, responded]) => ({ name, partitions: [...responded.values()] })) }),
   });
 };
 
@@ -102,14 +102,14 @@ function checkTimestamp(asked: ListOffsetsPartition | null, version: number): nu
  * Epochs were added in version 4. If a shard died, the partition may have another leader: the client asks for metadata
  * again.
  */
-function answerOf(partitionIndex: number, answer: ListOffsetsAnswer | undefined, version: number): PartitionAnswer {
-  if (answer === undefined) return { partitionIndex, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
-  const isUnavailable = answer.errorCode === errorCode.OFFSET_NOT_AVAILABLE && version < 5;
+function responseOf(partitionIndex: number, response: ListOffsetsResult | undefined, version: number): PartitionResult {
+  if (response === undefined) return { partitionIndex, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
+  const isUnavailable = response.errorCode === errorCode.OFFSET_NOT_AVAILABLE && version < 5;
   const common = {
     partitionIndex,
-    errorCode: isUnavailable ? errorCode.LEADER_NOT_AVAILABLE : answer.errorCode,
-    timestamp: BigInt(answer.timestampMs),
-    offset: BigInt(answer.offset),
+    errorCode: isUnavailable ? errorCode.LEADER_NOT_AVAILABLE : response.errorCode,
+    timestamp: BigInt(response.timestampMs),
+    offset: BigInt(response.offset),
   };
-  return version >= 4 ? { ...common, leaderEpoch: answer.leaderEpoch } : common;
+  return version >= 4 ? { ...common, leaderEpoch: response.leaderEpoch } : common;
 }

@@ -30,7 +30,7 @@ const noneAsksForAll = 0;
 const offlineLeftOut = 0;
 const listenerErrorsSince = 6;
 const idsSince = 12;
-const idsInAnswersSince = 10;
+const idsInResponsesSince = 10;
 
 export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services, respond) => {
   if (!isWellFormed(request, context.version)) {
@@ -45,10 +45,10 @@ export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services
     return;
   }
   const creatable = divideNew(missing, context);
-  const answer = (errors: ReadonlyMap<string, number>): void =>
+  const reply = (errors: ReadonlyMap<string, number>): void =>
     respond((lists) => describe(request, context, services, new Map([...errors, ...creatable.refused]), lists));
-  if (creatable.allowed.length === 0) answer(new Map());
-  else services.createTopics(creatable.allowed, context, answer);
+  if (creatable.allowed.length === 0) reply(new Map());
+  else services.createTopics(creatable.allowed, context, reply);
 };
 
 /** Divides topics into those that the client may create, and the others. */
@@ -70,7 +70,7 @@ function isWellFormed(request: MetadataRequest, version: number): boolean {
 
 function refused(name: string | null, topicId: string, version: number): Init<MetadataResponseTopic> {
   const topic = { errorCode: errorCode.INVALID_REQUEST, name: name ?? '' };
-  return version >= idsInAnswersSince ? { ...topic, topicId } : topic;
+  return version >= idsInResponsesSince ? { ...topic, topicId } : topic;
 }
 
 function asksForAll(request: MetadataRequest, version: number): boolean {

@@ -30,7 +30,7 @@ interface Wanted {
   readonly name: string;
   readonly topicId: TopicId;
   readonly known: OffsetCommitRequestPartition[];
-  readonly answered: Init<OffsetCommitResponsePartition>[];
+  readonly responded: Init<OffsetCommitResponsePartition>[];
 }
 
 export const handleOffsetCommit: HandlerOf<'OffsetCommit'> = (request, context, services, respond) => {
@@ -47,9 +47,9 @@ export function commitOffsets(
 ): void {
   const wanted = request.topics.map((topic) => lookUp(topic, version, services));
   const committed = wanted.filter(({ known }) => known.length > 0);
-  const answer = (): void => respond({ topics: wanted.map((one) => answerOf(one, version)) });
+  const sendResponse = (): void => respond({ topics: wanted.map((one) => responseOf(one, version)) });
   if (committed.length === 0) {
-    answer();
+    sendResponse();
     return;
   }
   const topics = committed.map(({ asked, name, topicId, known }) => ({ ...asked, name, topicId, partitions: known }));
@@ -57,9 +57,9 @@ export function commitOffsets(
   const call = { api: 'offsetCommit', request: { ...request, topics }, version, ...ofProducer } as const;
   callGroup(services, context, request.groupId, call, (code, reply) => {
     committed.forEach((one, index) => {
-      for (const answer of codesOf(one, code, reply, index)) one.answered.push(answer);
+      for (const response of codesOf(one, code, reply, index)) one.responded.push(response);
     });
-    answer();
+    sendResponse();
   });
 }
 
@@ -68,12 +68,12 @@ function lookUp(asked: OffsetCommitRequestTopic, version: number, services: Brok
   const byId = version >= topicIdsSince;
   const row: TopicRow = byId ? topics.findByIdUuid(asked.topicId) : topics.findByNameString(asked.name);
   const name = row < 0 ? asked.name : topics.nameOf(row);
-  const wanted: Wanted = { asked, name, topicId: row < 0 ? zeroUuid : topics.idOf(row), known: [], answered: [] };
+  const wanted: Wanted = { asked, name, topicId: row < 0 ? zeroUuid : topics.idOf(row), known: [], responded: [] };
   const missing = byId && row < 0 ? errorCode.UNKNOWN_TOPIC_ID : errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   for (const partition of asked.partitions) {
     const { partitionIndex } = partition;
     if (row >= 0 && topics.partitionRow(row, partitionIndex) >= 0) wanted.known.push(partition);
-    else wanted.answered.push({ partitionIndex, errorCode: missing });
+    else wanted.responded.push({ partitionIndex, errorCode: missing });
   }
   return wanted;
 }
@@ -88,7 +88,7 @@ function codesOf(
   return known.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code }));
 }
 
-function answerOf({ asked, answered }: Wanted, version: number): Init<OffsetCommitResponseTopic> {
+function responseOf({ asked, responded }: Wanted, version: number): Init<OffsetCommitResponseTopic> {
   const { name, topicId } = asked;
-  return version >= topicIdsSince ? { topicId, partitions: answered } : { name, partitions: answered };
+  return version >= topicIdsSince ? { topicId, partitions: responded } : { name, partitions: responded };
 }

@@ -30,7 +30,7 @@ const topicIdsSince = 10;
 export const handleOffsetFetch: HandlerOf<'OffsetFetch'> = (request, context, services, respond) => {
   const { version } = context;
   const groups = version >= severalSince ? request.groups : [onlyGroup(request)];
-  const answers: Init<OffsetFetchResponseGroup>[] = new Array(groups.length);
+  const responses: Init<OffsetFetchResponseGroup>[] = new Array(groups.length);
   const asked = groups.map((group) => askedOf(group, version, services));
   const byGroup = Map.groupBy(groups.keys(), (index) => groups[index]!.groupId);
   const indexesOf = (groupIds: readonly string[]): number[] => groupIds.flatMap((groupId) => byGroup.get(groupId)!);
@@ -46,11 +46,11 @@ export const handleOffsetFetch: HandlerOf<'OffsetFetch'> = (request, context, se
     },
     (groupIds, code, reply) => {
       indexesOf(groupIds).forEach((index, nth) => {
-        const answer = reply?.[nth] ?? { groupId: groups[index]!.groupId, errorCode: code };
-        answers[index] = answerOf(answer, asked[index]!, version, services);
+        const response = reply?.[nth] ?? { groupId: groups[index]!.groupId, errorCode: code };
+        responses[index] = responseOf(response, asked[index]!, version, services);
       });
     },
-    () => respond(version >= severalSince ? { groups: answers } : inOldForm(answers[0]!, groups[0]!, version)),
+    () => respond(version >= severalSince ? { groups: responses } : inOldForm(responses[0]!, groups[0]!, version)),
   );
 };
 
@@ -77,16 +77,16 @@ function askedOf(group: OffsetFetchRequestGroup, version: number, { topics }: Br
   return { request: { ...group, topics: known }, unknown };
 }
 
-function answerOf(
-  answer: Init<OffsetFetchResponseGroup>,
+function responseOf(
+  response: Init<OffsetFetchResponseGroup>,
   { unknown }: Asked,
   version: number,
   services: BrokerServices,
 ): Init<OffsetFetchResponseGroup> {
-  const { topics, errorCode: code = 0 } = answer;
-  if (code !== 0 || topics === undefined) return answer;
+  const { topics, errorCode: code = 0 } = response;
+  if (code !== 0 || topics === undefined) return response;
   const told = version >= topicIdsSince ? withIds(topics, services) : withoutIds(topics);
-  return { ...answer, topics: [...told, ...unknown.map(unknownTopic)] };
+  return { ...response, topics: [...told, ...unknown.map(unknownTopic)] };
 }
 
 /** Topics that were deleted meanwhile have no id for the answer. */
@@ -122,11 +122,11 @@ function noOffset(partitionIndex: number, code: number): Init<OffsetFetchRespons
 
 /** Before version 2 an error of the group is repeated for each of its partitions. */
 function inOldForm(
-  answer: Init<OffsetFetchResponseGroup>,
+  response: Init<OffsetFetchResponseGroup>,
   group: OffsetFetchRequestGroup,
   version: number,
 ): Init<OffsetFetchResponse> {
-  const { topics = [], errorCode: code = 0 } = answer;
+  const { topics = [], errorCode: code = 0 } = response;
   if (code === 0) return { topics };
   if (version >= groupErrorSince) return { errorCode: code };
   const asked = group.topics ?? [];

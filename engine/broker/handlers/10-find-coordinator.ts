@@ -25,19 +25,19 @@ const sharesSince = 6;
 const nobody = { nodeId: -1, host: '', port: -1 } as const;
 
 export const handleFindCoordinator: HandlerOf<'FindCoordinator'> = (request, context, services, respond) => {
-  const answer = (): void => respond(answerOf(request, context, services));
+  const reply = (): void => respond(responseOf(request, context, services));
   const { keyType: type, coordinatorKeys } = request;
   const keys = context.version >= severalSince ? coordinatorKeys : [request.key];
   const isThere = services.topics.findByNameString(topicNames[type] ?? '') >= 0;
   if (isThere || !keys.some((key) => isValid(key, type, context.version))) {
-    answer();
+    reply();
     return;
   }
   const topic = topicOfType[type]!(services.config());
   services.createInternalTopic(topic, context, (code) => {
     if (code !== 0) warnOfNoTopic(services.logger, topic, code, services.cluster(), context.identity.host);
     try {
-      answer();
+      reply();
     } catch (error) {
       services.fail(context, error);
     }
@@ -50,7 +50,7 @@ function isValid(key: string, type: number, version: number): boolean {
   return type === keyType.group || type === keyType.transaction;
 }
 
-function answerOf(
+function responseOf(
   request: FindCoordinatorRequest,
   context: Request,
   services: BrokerServices,

@@ -29,10 +29,10 @@ export const handleDescribeGroups: HandlerOf<'DescribeGroups'> = (request, conte
       });
     },
     () => {
-      const answers = inOrderOf(groups, described, bytesOf);
-      const [only] = answers;
-      if (only === undefined || answers.length > 1 || request.includeRebalances !== true) {
-        respond({ groups: answers });
+      const responses = inOrderOf(groups, described, bytesOf);
+      const [only] = responses;
+      if (only === undefined || responses.length > 1 || request.includeRebalances !== true) {
+        respond({ groups: responses });
       } else addHistory(only, context, services, (group) => respond({ groups: [group] }));
     },
   );

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { SaslHandshakeRequest } from '../../protocol/generated/sasl-handshake-request.js';
 import type { SaslHandshakeResponse } from '../../protocol/generated/sasl-handshake-response.js';
 import type { Respond } from '../answer.ts';
-import { LogIn, type LogInServices, refuseLate } from '../log-in.ts';
+import { Authentication, type AuthenticationServices, refuseLate } from '../log-in.ts';
 import type { Request } from '../request.ts';
 
 /**
@@ -12,12 +12,12 @@ import type { Request } from '../request.ts';
 export function handleSaslHandshake(
   { mechanism }: SaslHandshakeRequest,
   { peer, version, exchange }: Request,
-  services: LogInServices,
+  services: AuthenticationServices,
   respond: Respond<SaslHandshakeResponse>,
 ): void {
-  const { logIn, saslSession } = peer;
+  const { authentication, saslSession } = peer;
   const isRenewable = saslSession !== undefined && services.clock.monotonicMs() >= saslSession.renewableAtMs;
-  if (peer.isAuthenticated && (logIn !== undefined || !isRenewable)) {
+  if (peer.isAuthenticated && (authentication !== undefined || !isRenewable)) {
     respond({ errorCode: errorCode.ILLEGAL_SASL_STATE, mechanisms: [] });
     return;
   }
@@ -26,7 +26,7 @@ export function handleSaslHandshake(
   const refuse = (code: number, why: string): void => {
     refuseLate(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
   };
-  if (logIn?.isRunning === true) {
+  if (authentication?.isRunning === true) {
     refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake came before the log-in was complete');
     return;
   }
@@ -35,6 +35,6 @@ export function handleSaslHandshake(
     refuse(errorCode.UNSUPPORTED_SASL_MECHANISM, 'the client wants a SASL mechanism that is not enabled');
     return;
   }
-  peer.logIn = new LogIn(services, peer, { mechanism, server, takesFrames: version === 0 });
+  peer.authentication = new Authentication(services, peer, { mechanism, server, takesFrames: version === 0 });
   respond({ errorCode: errorCode.NONE, mechanisms });
 }

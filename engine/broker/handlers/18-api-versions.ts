@@ -35,17 +35,17 @@ export function apiVersions<Services extends { readonly nodeId: NodeId }>(
   digestsOf?: (services: Services) => Digests,
 ): HandlerFactory<Services> {
   return (api, listener) => {
-    const { services, answers, apis } = listener;
+    const { services, responses, apis } = listener;
     const handle: Handle<ApiVersionsRequest, ApiVersionsResponse, Services> = (
       request,
       context,
       _services,
       respond,
     ) => {
-      const { logIn, isAuthenticated } = context.peer;
-      if (logIn?.isRunning === true && !isAuthenticated) {
-        const answer = (): void => respond({ errorCode: errorCode.ILLEGAL_SASL_STATE });
-        logIn.interrupt(api.name, context.exchange, answer);
+      const { authentication, isAuthenticated } = context.peer;
+      if (authentication?.isRunning === true && !isAuthenticated) {
+        const reply = (): void => respond({ errorCode: errorCode.ILLEGAL_SASL_STATE });
+        authentication.interrupt(api.name, context.exchange, reply);
         return;
       }
       const cluster = clusterOf(services);
@@ -58,24 +58,24 @@ export function apiVersions<Services extends { readonly nodeId: NodeId }>(
         return;
       }
       if (host !== undefined) context.peer.identity = { ...context.peer.identity, host };
-      respond(answerOf(request, context, cluster, services.nodeId, apis));
+      respond(responseOf(request, context, cluster, services.nodeId, apis));
     };
     return {
       ...decoded(handle)(api, listener),
-      answerUnsupported(request) {
+      respondUnsupported(request) {
         api.loadResponse().then(
           (codec) => {
-            const answer = describeApis(errorCode.UNSUPPORTED_VERSION, clusterOf(services), [api], 0);
-            request.answerEncoded((writer) => codec.encode(writer, answer, 0));
+            const response = describeApis(errorCode.UNSUPPORTED_VERSION, clusterOf(services), [api], 0);
+            request.respondEncoded((writer) => codec.encode(writer, response, 0));
           },
-          (error: unknown) => answers.fail(request, error),
+          (error: unknown) => responses.fail(request, error),
         );
       },
     };
   };
 }
 
-function answerOf(
+function responseOf(
   request: ApiVersionsRequest,
   context: Request,
   cluster: ClusterView,

@@ -4,7 +4,7 @@ import type { DeleteRecordsPartitionResult } from '../../protocol/generated/dele
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { DeleteRecordsAnswer, DeleteRecordsItem } from '../partition-questions.ts';
+import type { DeleteRecordsItem, DeleteRecordsResult } from '../partition-questions.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
@@ -14,26 +14,26 @@ import type { BrokerServices } from '../services.ts';
  * until the live followers have moved their starts too, but at most for `timeoutMs`. After that it is
  * REQUEST_TIMED_OUT, and records deleted here stay deleted.
  */
-type PartitionAnswer = Init<DeleteRecordsPartitionResult>;
+type PartitionResult = Init<DeleteRecordsPartitionResult>;
 const noOffset = -1n;
 
 export const handleDeleteRecords: HandlerOf<'DeleteRecords'> = (request, context, services, respond) => {
-  const items: OwnerItem<DeleteRecordsItem, DeleteRecordsAnswer>[] = [];
-  const answers = new Map<string, Map<number, PartitionAnswer>>();
+  const items: OwnerItem<DeleteRecordsItem, DeleteRecordsResult>[] = [];
+  const responses = new Map<string, Map<number, PartitionResult>>();
   for (const [name, offsets] of lastOffsets(request)) {
-    const answered = new Map<number, PartitionAnswer>();
-    answers.set(name, answered);
+    const responded = new Map<number, PartitionResult>();
+    responses.set(name, responded);
     const topicRow = services.topics.findByNameString(name);
     for (const [partitionIndex, offset] of offsets) {
       const place = placeOf(services, topicRow, partitionIndex);
       const code = typeof place === 'number' ? place : internalCode(services, topicRow);
-      answered.set(partitionIndex, { partitionIndex, errorCode: code, lowWatermark: noOffset });
+      responded.set(partitionIndex, { partitionIndex, errorCode: code, lowWatermark: noOffset });
       if (typeof place === 'number' || code !== 0) continue;
       const { owner, row, topicGeneration } = place;
       items.push({
         owner,
         item: { row, topicGeneration, offset: Number(offset), timeoutMs: request.timeoutMs },
-        answered: (answer) => answered.set(partitionIndex, answerOf(partitionIndex, answer)),
+        onResponse: (response) => responded.set(partitionIndex, responseOf(partitionIndex, response)),
       });
     }
   }
@@ -41,7 +41,7 @@ export const handleDeleteRecords: HandlerOf<'DeleteRecords'> = (request, context
     items,
     ask: (some) => ({ kind: 'deleteRecords', items: some }),
     done: () =>
-      respond({ topics: [...answers].map(([name, answered]) => ({ name, partitions: [...answered.values()] })) }),
+      respond({ topics: [...responses].map(([name, responded]) => ({ name, partitions: [...responded.values()] })) }),
   });
 };
 
@@ -61,7 +61,7 @@ function internalCode(services: BrokerServices, topicRow: number): number {
 }
 
 /** It is not known whether a shard that died had moved the start. */
-function answerOf(partitionIndex: number, answer: DeleteRecordsAnswer | undefined): PartitionAnswer {
-  if (answer === undefined) return { partitionIndex, errorCode: errorCode.REQUEST_TIMED_OUT, lowWatermark: noOffset };
-  return { partitionIndex, errorCode: answer.errorCode, lowWatermark: BigInt(answer.lowWatermark) };
+function responseOf(partitionIndex: number, response: DeleteRecordsResult | undefined): PartitionResult {
+  if (response === undefined) return { partitionIndex, errorCode: errorCode.REQUEST_TIMED_OUT, lowWatermark: noOffset };
+  return { partitionIndex, errorCode: response.errorCode, lowWatermark: BigInt(response.lowWatermark) };
 }

@@ -18,7 +18,7 @@ const fencedSince = 4;
 export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, context, services, respond) => {
   const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch: epoch } = request;
   const refuse = (code: number): void => respond({ errorCode: code, producerEpoch: none.epoch });
-  const code = refusal(request, services);
+  const code = errorOf(request, services);
   if (code !== 0) refuse(code);
   else if (transactionalId === null) {
     services.producerIds.take((failure, freshId) => {
@@ -34,11 +34,11 @@ export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, conte
   }
 };
 
-function refusal(request: InitProducerIdRequest, services: BrokerServices): number {
+function errorOf(request: InitProducerIdRequest, services: BrokerServices): number {
   const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;
   if ((producerId === none.id) !== (producerEpoch === none.epoch)) return errorCode.INVALID_REQUEST;
   if (transactionalId === null) return 0;
   if (transactionalId === '' || !isWritable(transactionalId)) return errorCode.INVALID_REQUEST;
-  const mostMs = services.config().values.number('transaction.max.timeout.ms');
-  return transactionTimeoutMs <= 0 || transactionTimeoutMs > mostMs ? errorCode.INVALID_TRANSACTION_TIMEOUT : 0;
+  const maxMs = services.config().values.number('transaction.max.timeout.ms');
+  return transactionTimeoutMs <= 0 || transactionTimeoutMs > maxMs ? errorCode.INVALID_TRANSACTION_TIMEOUT : 0;
 }

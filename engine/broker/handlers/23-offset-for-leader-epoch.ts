@@ -3,7 +3,7 @@ import type { EpochEndOffset } from '../../protocol/generated/offset-for-leader-
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { EpochEndAnswer, EpochEndItem } from '../partition-questions.ts';
+import type { EpochEndItem, EpochEndResponse } from '../partition-questions.ts';
 
 /**
  * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the
@@ -11,7 +11,7 @@ import type { EpochEndAnswer, EpochEndItem } from '../partition-questions.ts';
  * of the request, as often as they were named.
  */
 export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
-  const items: OwnerItem<EpochEndItem, EpochEndAnswer>[] = [];
+  const items: OwnerItem<EpochEndItem, EpochEndResponse>[] = [];
   const topics = request.topics.map(({ topic, partitions: asked }) => {
     const topicRow = services.topics.findByNameString(topic);
     const partitions: Init<EpochEndOffset>[] = [];
@@ -24,8 +24,8 @@ export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (re
       items.push({
         owner,
         item: { row, topicGeneration, currentLeaderEpoch, leaderEpoch },
-        answered: (answer) => {
-          partitions[at] = answerOf(partition, answer);
+        onResponse: (response) => {
+          partitions[at] = responseOf(partition, response);
         },
       });
     }
@@ -38,12 +38,12 @@ export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (re
   });
 };
 
-function answerOf(partition: number, answer: EpochEndAnswer | undefined): Init<EpochEndOffset> {
-  if (answer === undefined) return { partition, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
+function responseOf(partition: number, response: EpochEndResponse | undefined): Init<EpochEndOffset> {
+  if (response === undefined) return { partition, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
   return {
     partition,
-    errorCode: answer.errorCode,
-    leaderEpoch: answer.leaderEpoch,
-    endOffset: BigInt(answer.endOffset),
+    errorCode: response.errorCode,
+    leaderEpoch: response.leaderEpoch,
+    endOffset: BigInt(response.endOffset),
   };
 }

@@ -54,11 +54,11 @@ function add(
   { transactionalId, producerId, epoch, verifyOnly, topics }: Asked,
   context: Request,
   services: BrokerServices,
-  answered: (results: Init<AddPartitionsToTxnTopicResult>[]) => void,
+  onResponse: (results: Init<AddPartitionsToTxnTopicResult>[]) => void,
 ): void {
-  const answer = (codeOf: (topic: string, partition: number, index: number) => number): void => {
+  const respond = (codeOf: (topic: string, partition: number, index: number) => number): void => {
     let index = 0;
-    answered(
+    onResponse(
       topics.map(({ name, partitions }) => ({
         name,
         resultsByPartition: partitions.map((partitionIndex) => {
@@ -73,7 +73,7 @@ function add(
     return row < 0 || services.topics.partitionRow(row, partition) < 0;
   };
   if (topics.some(({ name, partitions }) => partitions.some((each) => isMissing(name, each)))) {
-    answer((topic, partition) => {
+    respond((topic, partition) => {
       return isMissing(topic, partition) ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.OPERATION_NOT_ATTEMPTED;
     });
     return;
@@ -83,12 +83,12 @@ function add(
   if (verifyOnly) {
     callTransaction(services, context, { api: 'verifyPartitions', ...of }, (code, reply) => {
       const refused = code === 0 ? reply!.errorCode : code;
-      answer((_topic, _partition, index) => (refused === 0 ? reply!.codes[index]! : refused));
+      respond((_topic, _partition, index) => (refused === 0 ? reply!.codes[index]! : refused));
     });
     return;
   }
   const clientVersion = context.version < severalSince ? 0 : 2;
   callTransaction(services, context, { api: 'addPartitions', ...of, clientVersion }, (code, reply) => {
-    answer(() => (code === 0 ? reply!.errorCode : code));
+    respond(() => (code === 0 ? reply!.errorCode : code));
   });
 }

@@ -12,7 +12,7 @@ import type { MarkerItem } from '../transaction-questions.ts';
 interface Placed {
   readonly owner: ThreadIndex;
   readonly item: MarkerItem;
-  answered(code: number): void;
+  onResponse(code: number): void;
 }
 
 export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _context, services, respond) => {
@@ -38,10 +38,10 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
           coordinatorEpoch: marker.coordinatorEpoch,
           transactionVersion: marker.transactionVersion,
         };
-        const answered = (code: number): void => {
+        const onResponse = (code: number): void => {
           result.errorCode = code;
         };
-        all.push({ owner, item, answered });
+        all.push({ owner, item, onResponse });
         return result;
       }),
     })),
@@ -51,7 +51,7 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
   for (const [owner, placed] of byOwner) {
     const items = placed.map(({ item }) => item);
     services.writeMarkers(owner, items, (codes) => {
-      for (const [index, { answered }] of placed.entries()) answered(codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
+      for (const [index, { onResponse }] of placed.entries()) onResponse(codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
       one();
     });
   }

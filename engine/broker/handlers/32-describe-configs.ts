@@ -31,7 +31,7 @@ import type {
 import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { inHandler, needs } from '../../security/checks/authorisation.ts';
-import { configRefusal } from '../../security/checks/cluster.ts';
+import { configError } from '../../security/checks/cluster.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 
@@ -70,7 +70,7 @@ function countDescribed(keys: ConfigKeys): number {
 
 type Result = Init<DescribeConfigsResult>;
 
-interface Refusal {
+interface Rejection {
   readonly code: number;
   readonly message: string;
 }
@@ -110,7 +110,7 @@ function* describeAll(request: DescribeConfigsRequest, context: Request, service
       includeSynonyms: request.includeSynonyms,
       includeDocumentation: request.includeDocumentation,
     };
-    const described = refusalOf(resource, context, count) ?? describe(resource, services, options);
+    const described = errorOf(resource, context, count) ?? describe(resource, services, options);
     if ('code' in described) {
       yield { errorCode: described.code, errorMessage: described.message, resourceType, resourceName };
       continue;
@@ -123,8 +123,8 @@ function* describeAll(request: DescribeConfigsRequest, context: Request, service
 }
 
 /** Runs before anything is looked up. */
-function refusalOf(resource: DescribeConfigsResource, { access }: Request, count: number): Refusal | null {
-  const code = configRefusal(access, 'DescribeConfigs', resource);
+function errorOf(resource: DescribeConfigsResource, { access }: Request, count: number): Rejection | null {
+  const code = configError(access, 'DescribeConfigs', resource);
   if (code !== 0) return { code, message: errorMessage(code) };
   return count < messageLimits.describedConfigs ? null : tooMuch;
 }
@@ -133,7 +133,7 @@ function describe(
   resource: DescribeConfigsResource,
   services: ConfigSources,
   options: DescribeOptions,
-): readonly DescribedConfig[] | Refusal {
+): readonly DescribedConfig[] | Rejection {
   const name = resource.resourceName;
   switch (resource.resourceType) {
     case configResourceType.topic:
@@ -163,7 +163,7 @@ function describeTopicNamed(
   name: string,
   services: ConfigSources,
   options: DescribeOptions,
-): readonly DescribedConfig[] | Refusal {
+): readonly DescribedConfig[] | Rejection {
   const overrides = services.topicOverrides(name);
   if (overrides !== undefined) return describeTopic(services.config(), overrides, options);
   const problem = topicNameProblem(name);
@@ -172,7 +172,7 @@ function describeTopicNamed(
 }
 
 /** A broker answers only for itself. Ids are parsed as Java parses integers. */
-function brokerProblem(name: string, { nodeId }: ConfigSources, alternative: string): Refusal | null {
+function brokerProblem(name: string, { nodeId }: ConfigSources, alternative: string): Rejection | null {
   const id = /^[+-]?[0-9]{1,64}$/.test(name) ? Number(name) : Number.NaN;
   if (Number.isNaN(id) || id > 0x7fffffff || id < -0x80000000) {
     return invalid(`Broker id must be an integer, but it is: ${name}`);
@@ -180,7 +180,7 @@ function brokerProblem(name: string, { nodeId }: ConfigSources, alternative: str
   return id === nodeId ? null : invalid(`Unexpected broker id, expected ${nodeId}${alternative} but received ${name}`);
 }
 
-function invalid(message: string): Refusal {
+function invalid(message: string): Rejection {
   return { code: errorCode.INVALID_REQUEST, message };
 }
 

@@ -5,7 +5,7 @@ import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/alter-
 import type { AlterReplicaLogDirsResponse } from '../../protocol/generated/alter-replica-log-dirs-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem } from '../ask-owners.ts';
-import type { AlterLogDirAnswer, AlterLogDirItem } from '../partition-questions.ts';
+import type { AlterLogDirItem, AlterLogDirResult } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
 
@@ -25,11 +25,11 @@ export function handleAlterReplicaLogDirs(
   respond: (response: Init<AlterReplicaLogDirsResponse>) => void,
 ): void {
   const indexOf = new Map(directories.map(({ path }, index) => [path, index]));
-  const answers = new Map<string, Map<number, number>>();
-  const items: OwnerItem<AlterLogDirItem, AlterLogDirAnswer>[] = [];
+  const responses = new Map<string, Map<number, number>>();
+  const items: OwnerItem<AlterLogDirItem, AlterLogDirResult>[] = [];
   for (const [topic, paths] of lastPaths(request)) {
     const codes = new Map<number, number>();
-    answers.set(topic, codes);
+    responses.set(topic, codes);
     const hash = topicNameHashOfString(topic);
     for (const [partition, path] of paths) {
       const directory = indexOf.get(path);
@@ -44,14 +44,14 @@ export function handleAlterReplicaLogDirs(
         owner: services.placement.shardOf(hash, partition),
         item: { topic, partition, directory },
         // It is not known whether a shard that died had begun the move.
-        answered: (answer) => codes.set(partition, answer?.errorCode ?? REQUEST_TIMED_OUT),
+        onResponse: (response) => codes.set(partition, response?.errorCode ?? REQUEST_TIMED_OUT),
       });
     }
   }
   askOwners(services, context, {
     items,
     ask: (some) => ({ kind: 'alterLogDirs', items: some }),
-    done: () => respond({ results: [...answers].map(([topicName, codes]) => resultOf(topicName, codes)) }),
+    done: () => respond({ results: [...responses].map(([topicName, codes]) => resultOf(topicName, codes)) }),
   });
 }
 

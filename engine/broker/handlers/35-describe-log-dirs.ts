@@ -16,7 +16,7 @@ import type { ListsInParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
 import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
-import type { LogSizeAnswer, PartitionItem } from '../partition-questions.ts';
+import type { LogSizeResponse, PartitionItem } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
 import { UnmadeLogs } from '../unmade-logs.ts';
@@ -37,11 +37,11 @@ export function handleDescribeLogDirs(
   respond: Respond<DescribeLogDirsResponse>,
 ): void {
   const asked = partitionsByTopic(request);
-  services.longAnswers.prepare(
+  services.longResponses.prepare(
     context,
     () => unmeasured(asked, services),
     (items) =>
-      askOwners<PartitionItem, LogSizeAnswer>(services, context, {
+      askOwners<PartitionItem, LogSizeResponse>(services, context, {
         items,
         ask: (some) => ({ kind: 'logSizes', items: some }),
         done: () => respond((lists) => ({ results: describe(asked, services, directories, lists) })),
@@ -78,9 +78,9 @@ function partitionsByTopic({ topics }: DescribeLogDirsRequest): Asked {
 function* unmeasured(
   asked: Asked,
   services: BrokerServices,
-): Generator<undefined, OwnerItem<PartitionItem, LogSizeAnswer>[], undefined> {
+): Generator<undefined, OwnerItem<PartitionItem, LogSizeResponse>[], undefined> {
   const { runtime } = services;
-  const items: OwnerItem<PartitionItem, LogSizeAnswer>[] = [];
+  const items: OwnerItem<PartitionItem, LogSizeResponse>[] = [];
   let looks = 0;
   for (const topicRow of topicsAsked(asked, services)) {
     looks +=
@@ -90,7 +90,7 @@ function* unmeasured(
         const place = placeOf(services, topicRow, partition);
         if (typeof place === 'number') return;
         const { owner, topicGeneration } = place;
-        items.push({ owner, item: { row, topicGeneration }, answered: () => {} });
+        items.push({ owner, item: { row, topicGeneration }, onResponse: () => {} });
       });
     // Checking a row costs much less than describing it.
     if (looks < 8 * atOnce(asked)) continue;

@@ -2,18 +2,18 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { SaslAuthenticateRequest } from '../../protocol/generated/sasl-authenticate-request.js';
 import type { SaslAuthenticateResponse } from '../../protocol/generated/sasl-authenticate-response.js';
 import type { Respond } from '../answer.ts';
-import type { LogInServices } from '../log-in.ts';
+import type { AuthenticationServices } from '../log-in.ts';
 import type { Request } from '../request.ts';
 
 /** SaslAuthenticate, versions 0 to 2: one message of the mechanism that SaslHandshake named. */
 export function handleSaslAuthenticate(
   { authBytes }: SaslAuthenticateRequest,
   { peer, exchange }: Request,
-  _services: LogInServices,
+  _services: AuthenticationServices,
   respond: Respond<SaslAuthenticateResponse>,
 ): void {
-  const { logIn } = peer;
-  if (logIn?.isRunning !== true) {
+  const { authentication } = peer;
+  if (authentication?.isRunning !== true) {
     if (!peer.isAuthenticated) exchange.abort('SaslAuthenticate came before SaslHandshake');
     else {
       const errorMessage = 'SaslAuthenticate request received after successful authentication';
@@ -21,11 +21,11 @@ export function handleSaslAuthenticate(
     }
     return;
   }
-  logIn.take(authBytes.slice(), exchange, (answer) => {
-    if (answer.kind === 'refused') {
-      respond({ errorCode: errorCode.SASL_AUTHENTICATION_FAILED, errorMessage: answer.message });
+  authentication.take(authBytes.slice(), exchange, (response) => {
+    if (response.kind === 'refused') {
+      respond({ errorCode: errorCode.SASL_AUTHENTICATION_FAILED, errorMessage: response.message });
     } else {
-      respond({ errorMessage: null, authBytes: answer.bytes, sessionLifetimeMs: BigInt(answer.sessionMs) });
+      respond({ errorMessage: null, authBytes: response.bytes, sessionLifetimeMs: BigInt(response.sessionMs) });
     }
   });
 }

@@ -7,14 +7,14 @@ import {
   validateBrokerConfigChange,
   validateLoggerChanges,
 } from '../../metadata/config/validate.ts';
-import { encodeAnswer, isTooLong } from '../../protocol/encode-answer.ts';
+import { encodeResponse, isTooLong } from '../../protocol/encode-answer.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { Access } from '../../security/access.ts';
-import { alterRefusalMessage, configRefusal } from '../../security/checks/cluster.ts';
+import { alterErrorMessage, configError } from '../../security/checks/cluster.ts';
 import { forwarded } from '../api.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -46,8 +46,8 @@ interface Result extends NamedResource {
   readonly errorMessage: string | null;
 }
 
-export const handleAlterConfigs = forwarded<BrokerServices>((request, answered, { services }) => {
-  alter(request, services).then(answered, (error: unknown) => {
+export const handleAlterConfigs = forwarded<BrokerServices>((request, onResponse, { services }) => {
+  alter(request, services).then(onResponse, (error: unknown) => {
     if (isTooLong(error)) request.exchange.abort(`no answer can be written: ${error.message}`);
     else services.fail(request, error);
   });
@@ -75,8 +75,8 @@ async function alter(request: Request, services: BrokerServices): Promise<Uint8A
   const resources = asked.resources.filter((resource) => !own.has(resource));
   let results: readonly Result[] = [];
   if (resources.length > 0) {
-    const answer = await forward(encoded(requests, { ...asked, resources }, version));
-    const response = answer === null ? null : decoded<{ responses: readonly Result[] }>(responses, answer, version);
+    const result = await forward(encoded(requests, { ...asked, resources }, version));
+    const response = result === null ? null : decoded<{ responses: readonly Result[] }>(responses, result, version);
     if (response === null) return null;
     results = response.responses;
   }
@@ -105,8 +105,8 @@ function malformed(resource: Resource, isRepeated: boolean, isIncremental: boole
 
 /** Runs before anything about the resource is looked up. */
 function refused(resource: Resource, access: Access): Result | null {
-  const code = configRefusal(access, 'AlterConfigs', resource);
-  return code === 0 ? null : resultFor(resource, code, alterRefusalMessage(code));
+  const code = configError(access, 'AlterConfigs', resource);
+  return code === 0 ? null : resultFor(resource, code, alterErrorMessage(code));
 }
 
 /** Puts the answers into the order of the request, because the controller may have another. */
@@ -201,6 +201,6 @@ function decoded<T>(codec: MessageCodec, bytes: Uint8Array, version: number): T 
 
 function encoded(codec: MessageCodec, message: object, version: number): Uint8Array {
   const writer = new Writer();
-  encodeAnswer(codec, writer, message, version);
+  encodeResponse(codec, writer, message, version);
   return writer.toBytes();
 }

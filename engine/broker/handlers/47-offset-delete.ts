@@ -5,17 +5,17 @@ import { callGroup } from '../ask-groups.ts';
 import type { HandlerOf } from '../handler.ts';
 
 /** OffsetDelete, version 0 (KIP-496): deletes offsets of topics that no member of the group is subscribed to. */
-type PartitionAnswer = Init<OffsetDeleteResponsePartition>;
+type PartitionResult = Init<OffsetDeleteResponsePartition>;
 
 export const handleOffsetDelete: HandlerOf<'OffsetDelete'> = (request, context, services, respond) => {
-  const answers = new Map<string, PartitionAnswer[]>();
+  const responses = new Map<string, PartitionResult[]>();
   const topics = request.topics.map((topic) => {
-    const answered = answers.get(topic.name) ?? [];
-    answers.set(topic.name, answered);
+    const responded = responses.get(topic.name) ?? [];
+    responses.set(topic.name, responded);
     const row = services.topics.findByNameString(topic.name);
     const exists = (index: number): boolean => row >= 0 && services.topics.partitionRow(row, index) >= 0;
     for (const { partitionIndex } of topic.partitions) {
-      if (!exists(partitionIndex)) answered.push({ partitionIndex, errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION });
+      if (!exists(partitionIndex)) responded.push({ partitionIndex, errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION });
     }
     return { ...topic, partitions: topic.partitions.filter(({ partitionIndex }) => exists(partitionIndex)) };
   });
@@ -28,8 +28,8 @@ export const handleOffsetDelete: HandlerOf<'OffsetDelete'> = (request, context, 
       return;
     }
     for (const { name = '', partitions = [] } of reply?.topics ?? []) {
-      for (const partition of partitions) answers.get(name)?.push(partition);
+      for (const partition of partitions) responses.get(name)?.push(partition);
     }
-    respond({ topics: [...answers].map(([name, partitions]) => ({ name, partitions })) });
+    respond({ topics: [...responses].map(([name, partitions]) => ({ name, partitions })) });
   });
 };

@@ -6,7 +6,7 @@ import type { PartitionResponse, ProducerState } from '../../protocol/generated/
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem, type PartitionPlace, placeOf } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { ProducerDescription, ProducersAnswer, ProducersItem } from '../partition-questions.ts';
+import type { ProducerDescription, ProducersItem, ProducersResponse } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -86,19 +86,19 @@ function askFrom(
   done: () => void,
 ): void {
   const unfinished: Asked[] = [];
-  const items = asked.map((one): OwnerItem<ProducersItem, ProducersAnswer> => {
+  const items = asked.map((one): OwnerItem<ProducersItem, ProducersResponse> => {
     const { place, into } = one;
     return {
       owner: place.owner,
       item: { row: place.row, topicGeneration: place.topicGeneration, skip },
-      answered: (answer) => {
-        if (answer === undefined || answer.errorCode !== 0) {
-          into.errorCode = answer?.errorCode ?? errorCode.NOT_LEADER_OR_FOLLOWER;
+      onResponse: (response) => {
+        if (response === undefined || response.errorCode !== 0) {
+          into.errorCode = response?.errorCode ?? errorCode.NOT_LEADER_OR_FOLLOWER;
           into.activeProducers = [];
           return;
         }
-        for (const producer of answer.producers) into.activeProducers.push(stateOf(producer));
-        if (answer.producers.length >= limits.producersPerAnswer) unfinished.push(one);
+        for (const producer of response.producers) into.activeProducers.push(stateOf(producer));
+        if (response.producers.length >= limits.producersPerResponse) unfinished.push(one);
       },
     };
   });
@@ -108,7 +108,7 @@ function askFrom(
     ask: (some) => ({ kind: 'producers', items: some }),
     done: () => {
       if (unfinished.length === 0) done();
-      else askFrom(services, context, unfinished, skip + limits.producersPerAnswer, done);
+      else askFrom(services, context, unfinished, skip + limits.producersPerResponse, done);
     },
   });
 }

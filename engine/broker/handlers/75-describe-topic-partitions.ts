@@ -35,13 +35,13 @@ export const handleDescribeTopicPartitions: HandlerOf<'DescribeTopicPartitions'>
   respond,
 ) => {
   const { cursor } = request;
-  const most = services.config().values.number('max.request.partition.size.limit');
-  const limit = Math.max(Math.min(most, request.responsePartitionLimit), 1);
+  const max = services.config().values.number('max.request.partition.size.limit');
+  const limit = Math.max(Math.min(max, request.responsePartitionLimit), 1);
   const first = cursor?.topicName ?? '';
   if (cursor !== null && cursor.partitionIndex < 0) respond(refuse(request, errorCode.INVALID_REQUEST));
   else if (request.topics.length > 0) respond(describeNamed(request, first, limit, context, services));
   else {
-    services.longAnswers.prepare(
+    services.longResponses.prepare(
       context,
       // Each topic has at least one partition (except the cursor's topic, which may have none left).
       () => smallestNames(first, limit + 2, services.topics, context.access),
@@ -54,11 +54,11 @@ export const handleDescribeTopicPartitions: HandlerOf<'DescribeTopicPartitions'>
 /** The names of all topics that the client may see, from `first` on. */
 function* smallestNames(
   first: string,
-  most: number,
+  max: number,
   topics: TopicDirectory,
   access: Access,
 ): Generator<undefined, readonly string[], undefined> {
-  const names = new SmallestNames(most);
+  const names = new SmallestNames(max);
   // Listing names is faster than describing topics.
   const atOnce = 2 * limits.describedAtOnce;
   for (let row = 0; row < topics.rowCount; row++) {

@@ -16,11 +16,11 @@ import {
   type Acknowledged,
   acknowledge,
   continueSession,
-  groupRefusal,
-  memberRefusal,
+  errorOf,
+  groupError,
+  memberError,
   namedPartitions,
-  refusal,
-  ShareAnswer,
+  ShareResponse,
 } from '../share/share-request.ts';
 import { MemberSession, type PartitionById, type SessionPartition, shareEpoch } from '../share/share-sessions.ts';
 import { throttle } from '../throttle.ts';
@@ -31,27 +31,27 @@ import { throttle } from '../throttle.ts';
  * until they are stored.
  */
 export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, services, respond) => {
-  const refused = groupRefusal(request, context, services) ?? memberRefusal(request) ?? renewalRefusal(request);
+  const refused = groupError(request, context, services) ?? memberError(request) ?? renewalError(request);
   const call = { request, context, services, respond };
   if (refused !== null) respond(refused);
   else if (request.shareSessionEpoch !== shareEpoch.open) {
     const session = continueSession(request, services);
     if (session instanceof MemberSession) serve(call, session);
     else respond(session);
-  } else if (hasAcknowledgements(request)) respond(refusal(errorCode.INVALID_REQUEST));
+  } else if (hasAcknowledgements(request)) respond(errorOf(errorCode.INVALID_REQUEST));
   else {
     openSession(request.groupId!, request.memberId!, context.peer, services, (session) => {
       if (session === null) refuseSession(call);
-      else if (session.isOver) respond(refusal(errorCode.SHARE_SESSION_NOT_FOUND));
+      else if (session.isOver) respond(errorOf(errorCode.SHARE_SESSION_NOT_FOUND));
       else serve(call, session);
     });
   }
 };
 
 /** The records of an answer are on the heap until they are sent. */
-const mostAnswerBytes = 8 * 1024 * 1024;
+const maxResponseBytes = 8 * 1024 * 1024;
 const recordLimitMode = 1;
-const longestRefusalMs = 30_000;
+const longestRejectionMs = 30_000;
 
 interface Call {
   readonly request: ShareFetchRequest;
@@ -64,17 +64,17 @@ function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
   return topics.some(({ partitions }) => partitions.some((one) => one.acknowledgementBatches.length > 0));
 }
 
-function renewalRefusal(request: ShareFetchRequest): ShareOutcome | null {
+function renewalError(request: ShareFetchRequest): ShareOutcome | null {
   if (!request.isRenewAck) return null;
   const set = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const).filter((field) => request[field] !== 0);
   const why = `${set.map((field) => `${field} must be set to 0, `).join('')}if isRenewAck is true.`;
-  return set.length === 0 ? null : refusal(errorCode.INVALID_REQUEST, why);
+  return set.length === 0 ? null : errorOf(errorCode.INVALID_REQUEST, why);
 }
 
 /** Clients try again at once, so the refusal takes as long as a fetch. */
 function refuseSession({ request, services, respond }: Call): void {
-  const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRefusalMs);
-  services.clock.schedule(waitMs, () => respond(refusal(errorCode.SHARE_SESSION_LIMIT_REACHED)));
+  const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRejectionMs);
+  services.clock.schedule(waitMs, () => respond(errorOf(errorCode.SHARE_SESSION_LIMIT_REACHED)));
 }
 
 function serve(call: Call, session: MemberSession): void {
@@ -87,7 +87,7 @@ function serve(call: Call, session: MemberSession): void {
   }
   const acknowledged = hasAcknowledgements(request) ? namedPartitions(request) : new Map<string, Acknowledged>();
   let gathered: Gathered = new Map();
-  const oneDone = countdown(2, () => answer(call, session, acknowledged, gathered));
+  const oneDone = countdown(2, () => reply(call, session, acknowledged, gathered));
   acknowledge(request, context, services, acknowledged.values(), oneDone);
   if (isClosing) endSession(services, session, oneDone);
   else {
@@ -147,9 +147,9 @@ function termsOf({ request, context, services }: Call): FetchTerms {
   const { quotas } = services;
   const ofQuota = quotas.has('consumer_byte_rate')
     ? quotas.burst('consumer_byte_rate', context.quotaClient)
-    : mostAnswerBytes;
+    : maxResponseBytes;
   const ofBroker = services.config().values.number('fetch.max.bytes');
-  const maxBytes = Math.max(1, Math.floor(Math.min(request.maxBytes, ofBroker, ofQuota, mostAnswerBytes)));
+  const maxBytes = Math.max(1, Math.floor(Math.min(request.maxBytes, ofBroker, ofQuota, maxResponseBytes)));
   return {
     maxRecords: request.maxRecords,
     batchSize: request.batchSize,
@@ -181,9 +181,9 @@ function holdUntilSent({ context, services }: Call, session: MemberSession, gath
 
 const nothing: ShareDelivery = { ...succeeded, index: -1, records: emptyBytes, acquired: [] };
 
-function answer(call: Call, session: MemberSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
+function reply(call: Call, session: MemberSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
   const { request, context, services, respond } = call;
-  const made = new ShareAnswer<Init<PartitionData>>(context, services);
+  const made = new ShareResponse<Init<PartitionData>>(context, services);
   const add = (about: PartitionById, delivery: ShareDelivery, outcome = succeeded): void => {
     made.add(about.topicId, {
       partitionIndex: about.partition,

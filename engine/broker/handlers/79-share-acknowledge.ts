@@ -6,11 +6,11 @@ import { endSession } from '../share/share-owners.ts';
 import {
   acknowledge,
   continueSession,
-  groupRefusal,
-  memberRefusal,
+  errorOf,
+  groupError,
+  memberError,
   namedPartitions,
-  refusal,
-  ShareAnswer,
+  ShareResponse,
 } from '../share/share-request.ts';
 import { MemberSession, shareEpoch } from '../share/share-sessions.ts';
 
@@ -21,16 +21,16 @@ import { MemberSession, shareEpoch } from '../share/share-sessions.ts';
 export const handleShareAcknowledge: HandlerOf<'ShareAcknowledge'> = (request, context, services, respond) => {
   const isOpening = request.shareSessionEpoch === shareEpoch.open;
   const session =
-    groupRefusal(request, context, services) ??
-    memberRefusal(request) ??
-    (isOpening ? refusal(errorCode.INVALID_SHARE_SESSION_EPOCH) : continueSession(request, services));
+    groupError(request, context, services) ??
+    memberError(request) ??
+    (isOpening ? errorOf(errorCode.INVALID_SHARE_SESSION_EPOCH) : continueSession(request, services));
   if (!(session instanceof MemberSession)) {
     respond(session);
     return;
   }
   const named = [...namedPartitions(request).values()];
-  const answer = (): void => {
-    const made = new ShareAnswer<Init<PartitionData>>(context, services);
+  const reply = (): void => {
+    const made = new ShareResponse<Init<PartitionData>>(context, services);
     for (const about of named) {
       const currentLeader = made.leaderOf(about, about.outcome.errorCode);
       made.add(about.topicId, { partitionIndex: about.partition, ...about.outcome, currentLeader });
@@ -38,5 +38,5 @@ export const handleShareAcknowledge: HandlerOf<'ShareAcknowledge'> = (request, c
     respond(made.response(services.shares.lockMsOf(session.groupId)));
   };
   const isClosing = request.shareSessionEpoch === shareEpoch.close;
-  acknowledge(request, context, services, named, isClosing ? () => endSession(services, session, answer) : answer);
+  acknowledge(request, context, services, named, isClosing ? () => endSession(services, session, reply) : reply);
 };

@@ -81,13 +81,13 @@ function byTopic(steps: readonly StateStep[], results: readonly StateResult[]): 
     Map.groupBy(steps.keys(), (index) => steps[index]!.key.topicId),
     ([topicId, indexes]) => {
       const last = new Map(indexes.map((index) => [steps[index]!.key.partition, results[index]!]));
-      return { topicId, partitions: Array.from(last, ([partition, result]) => answerOf(partition, result)) };
+      return { topicId, partitions: Array.from(last, ([partition, result]) => responseOf(partition, result)) };
     },
   );
 }
 
 /** Each response takes the fields that it has. */
-function answerOf(partition: number, result: StateResult) {
+function responseOf(partition: number, result: StateResult) {
   return {
     ...result,
     partition,

@@ -9,9 +9,9 @@ import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import type { StateSummary } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
-import { shareGroupRefusal } from '../group-protocols.ts';
+import { shareGroupError } from '../group-protocols.ts';
 import type { HandlerOf } from '../handler.ts';
-import { type EndQuestion, findLogEnds } from '../log-ends.ts';
+import { findLogEnds, type OffsetEndRequest } from '../log-ends.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -26,7 +26,7 @@ type Partition = Init<DescribeShareGroupOffsetsResponsePartition>;
 type Topics = ShareGroupReplies['sharePartitions'];
 
 /** A small request must not cause a huge answer: groups after this many partitions get INVALID_REQUEST. */
-const mostPartitions = 1_000_000;
+const maxPartitions = 1_000_000;
 
 export const handleDescribeShareGroupOffsets: HandlerOf<'DescribeShareGroupOffsets'> = (
   request,
@@ -46,9 +46,9 @@ async function describeAll(
   services: BrokerServices,
 ): Promise<Group[]> {
   const groups: Group[] = [];
-  let left = mostPartitions;
+  let left = maxPartitions;
   for (const { groupId, topics: named } of request.groups) {
-    const refused = left < 0 ? errorCode.INVALID_REQUEST : shareGroupRefusal(services, groupId);
+    const refused = left < 0 ? errorCode.INVALID_REQUEST : shareGroupError(services, groupId);
     const topics = refused !== 0 ? refused : (named ?? (await topicsWithState(groupId, context, services)));
     if (typeof topics !== 'number') for (const { partitions } of topics) left -= partitions.length;
     const code = typeof topics === 'number' ? topics : errorCode.INVALID_REQUEST;
@@ -71,7 +71,7 @@ function topicsWithState(groupId: string, context: Request, services: BrokerServ
 
 async function describe(groupId: string, named: Topics, context: Request, services: BrokerServices): Promise<Group> {
   const found = new Map<string, Partition>();
-  const summaries: Promise<EndQuestion[]>[] = [];
+  const summaries: Promise<OffsetEndRequest[]>[] = [];
   const topics = named.map(({ topicName, partitions }) => {
     const row = services.topics.findByNameString(topicName);
     const [topicId, count] =
@@ -84,13 +84,13 @@ async function describe(groupId: string, named: Topics, context: Request, servic
         services.shareState.summary({ groupId, topicId, partition }, resolve),
       );
       summaries.push(
-        summary.then((state) => lagQuestion(topicName, partition, state, (answer) => found.set(place, answer))),
+        summary.then((state) => lagRequest(topicName, partition, state, (response) => found.set(place, response))),
       );
     }
     return { topicName, topicId, partitions };
   });
-  const questions = (await Promise.all(summaries)).flat();
-  await new Promise<void>((resolve) => findLogEnds(services, context, questions, resolve));
+  const requests = (await Promise.all(summaries)).flat();
+  await new Promise<void>((resolve) => findLogEnds(services, context, requests, resolve));
   const described = topics.map((topic) => ({
     ...topic,
     partitions: topic.partitions.map(
@@ -105,12 +105,12 @@ function withoutState(partitionIndex: number): Partition {
 }
 
 /** Tells what the summary says. Returns the question that the lag needs, if it can be known. */
-function lagQuestion(
+function lagRequest(
   topic: string,
   partitionIndex: number,
   summary: StateSummary,
-  tell: (answer: Partition) => void,
-): EndQuestion[] {
+  tell: (response: Partition) => void,
+): OffsetEndRequest[] {
   const { startOffset, leaderEpoch, deliveryCompleteCount } = summary;
   if (summary.errorCode !== 0) {
     // Apache Kafka hides this error, so that a state that cannot be read looks like none.
@@ -120,9 +120,9 @@ function lagQuestion(
   const known = { partitionIndex, startOffset: BigInt(startOffset), leaderEpoch };
   tell(known);
   if (startOffset === -1 || deliveryCompleteCount === -1) return [];
-  const answered = (code: number, end: number): void => {
+  const onResponse = (code: number, end: number): void => {
     if (code === 0) tell({ ...known, lag: BigInt(end - startOffset - deliveryCompleteCount) });
     else tell({ partitionIndex, errorCode: code, errorMessage: errorMessage(code) });
   };
-  return [{ topic, partition: partitionIndex, answered }];
+  return [{ topic, partition: partitionIndex, onResponse }];
 }

@@ -20,9 +20,9 @@ function mayAsk({ identity: { principal, protocol } }: Request): boolean {
 }
 
 /** CreateDelegationToken, RenewDelegationToken and ExpireDelegationToken. */
-export function tokenChange<Res>(refusalOf: (request: Request) => Init<Res>): HandlerFactory<BrokerServices> {
-  const toController = forwarded<BrokerServices>((request, answered, { services }) =>
-    services.forward(request, answered),
+export function tokenChange<Res>(errorOf: (request: Request) => Init<Res>): HandlerFactory<BrokerServices> {
+  const toController = forwarded<BrokerServices>((request, onResponse, { services }) =>
+    services.forward(request, onResponse),
   );
   return (api, listener) => {
     const forward = toController(api, listener);
@@ -32,8 +32,8 @@ export function tokenChange<Res>(refusalOf: (request: Request) => Init<Res>): Ha
         if (mayAsk(request)) return forward.start(request, resume);
         api.loadResponse().then(
           (codec) =>
-            request.answerEncoded((writer) => codec.encode(writer, refusalOf(request) as never, request.version)),
-          (error: unknown) => listener.answers.fail(request, error),
+            request.respondEncoded((writer) => codec.encode(writer, errorOf(request) as never, request.version)),
+          (error: unknown) => listener.responses.fail(request, error),
         );
         return true;
       },

@@ -18,7 +18,7 @@ const leadersSince = 16;
 const responseWriter = new FetchResponseWriter();
 
 export function sendErrorResponse(request: Request, code: number): void {
-  request.answerEncoded((writer) => {
+  request.respondEncoded((writer) => {
     responseWriter.begin(writer, request.version, 0, code, 0, 0);
     responseWriter.end([]);
   });
@@ -34,7 +34,7 @@ export function sendResponse(
   const included: number[] = [];
   context.partitions.forEach((partition, index) => {
     const target = targets[index];
-    if (noteAnswer(context, partition, target, target?.errorCode ?? errors[index]!)) included.push(index);
+    if (noteResponse(context, partition, target, target?.errorCode ?? errors[index]!)) included.push(index);
   });
   const writer = new Writer();
   const throttleMs = request.exchange.isOfReplica
@@ -67,7 +67,7 @@ export function sendResponse(
     lent?.whenCut(() => request.exchange.abort('the records that it was being sent were cut away'));
   }
   const parts = responseWriter.parts();
-  request.answerBody(parts, releasesOf(parts, fetched));
+  request.respondToBody(parts, releasesOf(parts, fetched));
 }
 
 function bytesOf(targets: readonly (FetchTarget | undefined)[]): number {
@@ -96,7 +96,7 @@ function releasesOf(parts: readonly Sendable[], fetched: readonly FetchTarget[])
 }
 
 /** Refusals that Apache Kafka does not count as failures of the broker. */
-const expectedRefusals: ReadonlySet<number> = new Set([
+const expectedErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.NOT_LEADER_OR_FOLLOWER,
   errorCode.FENCED_LEADER_EPOCH,
@@ -109,7 +109,7 @@ const expectedRefusals: ReadonlySet<number> = new Set([
 
 function count({ metrics }: BrokerServices, target: FetchTarget, { replicaId }: FetchReader): void {
   const { topicRow, topicGeneration, errorCode: code, records } = target;
-  const hasFailed = code !== 0 && !expectedRefusals.has(code);
+  const hasFailed = code !== 0 && !expectedErrors.has(code);
   const bytes = records?.lengthBytes ?? 0;
   if (replicaId >= 0) metrics.add('replicatedBytes', bytes);
   metrics.countFetch(topicRow, topicGeneration, replicaId >= 0 ? 0 : bytes, hasFailed);
@@ -166,7 +166,7 @@ function writePartition(
 }
 
 /** Whether the partition belongs in the answer. The session remembers what it was told. */
-function noteAnswer(
+function noteResponse(
   context: FetchContext,
   partition: FetchPartition,
   target: FetchTarget | undefined,
@@ -181,11 +181,11 @@ function noteAnswer(
     code !== 0 ||
     isDiverging ||
     (target?.preferredReplica ?? -1) !== -1 ||
-    highWatermark !== partition.answeredHighWatermark ||
-    logStartOffset !== partition.answeredLogStartOffset;
+    highWatermark !== partition.sentHighWatermark ||
+    logStartOffset !== partition.sentLogStartOffset;
   // A follower that must cut its log ignores the rest of the answer, so it is told again.
-  partition.answeredHighWatermark = isDiverging ? -2 : highWatermark;
-  partition.answeredLogStartOffset = logStartOffset;
+  partition.sentHighWatermark = isDiverging ? -2 : highWatermark;
+  partition.sentLogStartOffset = logStartOffset;
   if (hasRecords && context.session !== undefined) context.session.moveToEnd(partition);
   return changed || !context.isIncremental;
 }

@@ -29,33 +29,33 @@ const describing = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
 export const shareGroupApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.ShareGroupHeartbeat,
-    authorise: checkedBy(checkConsumerGroupHeartbeat, needs('Read', 'Group'), needs('Describe', 'Topic')),
+    authorize: checkedBy(checkConsumerGroupHeartbeat, needs('Read', 'Group'), needs('Describe', 'Topic')),
     handler: decoded(handleShareGroupHeartbeat),
   },
   {
     key: apiKey.ShareGroupDescribe,
-    authorise: checkedBy(checkConsumerGroupDescribe, ...describing),
+    authorize: checkedBy(checkConsumerGroupDescribe, ...describing),
     handler: decoded(handleShareGroupDescribe),
   },
-  { key: apiKey.InitializeShareGroupState, authorise: ofBrokers, handler: decoded(handleInitializeState) },
-  { key: apiKey.ReadShareGroupState, authorise: ofBrokers, handler: decoded(handleReadState) },
+  { key: apiKey.InitializeShareGroupState, authorize: ofBrokers, handler: decoded(handleInitializeState) },
+  { key: apiKey.ReadShareGroupState, authorize: ofBrokers, handler: decoded(handleReadState) },
   // The writes of different groups share a connection, and need not wait for each other's commits.
-  { key: apiKey.WriteShareGroupState, authorise: ofBrokers, handler: decoded(handleWriteState, { overlaps: true }) },
-  { key: apiKey.DeleteShareGroupState, authorise: ofBrokers, handler: decoded(handleDeleteState) },
-  { key: apiKey.ReadShareGroupStateSummary, authorise: ofBrokers, handler: decoded(handleReadStateSummary) },
+  { key: apiKey.WriteShareGroupState, authorize: ofBrokers, handler: decoded(handleWriteState, { overlaps: true }) },
+  { key: apiKey.DeleteShareGroupState, authorize: ofBrokers, handler: decoded(handleDeleteState) },
+  { key: apiKey.ReadShareGroupStateSummary, authorize: ofBrokers, handler: decoded(handleReadStateSummary) },
   {
     key: apiKey.DescribeShareGroupOffsets,
-    authorise: checkedBy(checkDescribeShareOffsets, ...describing),
+    authorize: checkedBy(checkDescribeShareOffsets, ...describing),
     handler: decoded(handleDescribeShareGroupOffsets),
   },
   {
     key: apiKey.AlterShareGroupOffsets,
-    authorise: checkedBy(checkAlterShareOffsets, needs('Read', 'Group'), needs('Read', 'Topic')),
+    authorize: checkedBy(checkAlterShareOffsets, needs('Read', 'Group'), needs('Read', 'Topic')),
     handler: decoded(handleAlterShareGroupOffsets),
   },
   {
     key: apiKey.DeleteShareGroupOffsets,
-    authorise: checkedBy(checkDeleteShareOffsets, needs('Delete', 'Group'), needs('Read', 'Topic')),
+    authorize: checkedBy(checkDeleteShareOffsets, needs('Delete', 'Group'), needs('Read', 'Topic')),
     handler: decoded(handleDeleteShareGroupOffsets),
   },
 ];

@@ -42,7 +42,7 @@ import {
   checkWriteTxnMarkers,
 } from '../../security/checks/transactions.ts';
 import { type Api, type ApiHandler, decoded, forwarded, handlersOf, withServices } from '../api.ts';
-import type { LogInServices } from '../log-in.ts';
+import type { AuthenticationServices } from '../log-in.ts';
 import { privateApis } from '../private-apis/table.ts';
 import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
@@ -110,16 +110,16 @@ const describeTopic = needs('Describe', 'Topic');
 const writeId = needs('Write', 'TransactionalId');
 const describeId = needs('Describe', 'TransactionalId');
 
-const toController = forwarded<BrokerServices>((request, answered, { services }) =>
-  services.forward(request, answered),
+const toController = forwarded<BrokerServices>((request, onResponse, { services }) =>
+  services.forward(request, onResponse),
 );
 
-const logIns = (services: BrokerServices): LogInServices => services.logIns;
+const logins = (services: BrokerServices): AuthenticationServices => services.logins;
 /** The answer of the controller begins with the time that the client must wait. */
-const changeOfTopics = forwarded<BrokerServices>((request, answered, { services }) =>
+const changeOfTopics = forwarded<BrokerServices>((request, onResponse, { services }) =>
   services.forward(request, (body) => {
     if (body !== null) request.exchange.throttle?.(new Reader(body).int32());
-    answered(body);
+    onResponse(body);
   }),
 );
 
@@ -127,12 +127,12 @@ const changeOfTopics = forwarded<BrokerServices>((request, answered, { services 
 export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.Produce,
-    authorise: inHandler(needs('Write', 'Topic'), needs('Write', 'TransactionalId', 'in a transaction')),
+    authorize: inHandler(needs('Write', 'Topic'), needs('Write', 'TransactionalId', 'in a transaction')),
     handler: produceHandler,
   },
   {
     key: apiKey.Fetch,
-    authorise: inHandler(
+    authorize: inHandler(
       needs('Read', 'Topic', 'from a consumer'),
       needs('ClusterAction', 'Cluster', 'from a follower'),
     ),
@@ -140,22 +140,22 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.ShareFetch,
-    authorise: inHandler(readGroup, needs('Read', 'Topic')),
+    authorize: inHandler(readGroup, needs('Read', 'Topic')),
     handler: decoded(handleShareFetch),
   },
   {
     key: apiKey.ShareAcknowledge,
-    authorise: inHandler(readGroup, needs('Read', 'Topic')),
+    authorize: inHandler(readGroup, needs('Read', 'Topic')),
     handler: decoded(handleShareAcknowledge),
   },
   {
     key: apiKey.ListOffsets,
-    authorise: checkedBy(checkListOffsets, describeTopic),
+    authorize: checkedBy(checkListOffsets, describeTopic),
     handler: decoded(withUnreadTimestamps(handleListOffsets)),
   },
   {
     key: apiKey.Metadata,
-    authorise: inHandler(
+    authorize: inHandler(
       describeTopic,
       needs('Create', 'Topic', 'if it creates the topic, unless Create on Cluster is allowed'),
     ),
@@ -163,19 +163,19 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.OffsetCommit,
-    authorise: checkedBy(checkOffsetCommit, readGroup, needs('Read', 'Topic')),
+    authorize: checkedBy(checkOffsetCommit, readGroup, needs('Read', 'Topic')),
     // All commits of a group go the same way, so the commits that a client sends one after the other are written in
     // that order.
     handler: decoded(handleOffsetCommit, { overlaps: true }),
   },
   {
     key: apiKey.OffsetFetch,
-    authorise: checkedBy(checkOffsetFetch, describeGroup, describeTopic),
+    authorize: checkedBy(checkOffsetFetch, describeGroup, describeTopic),
     handler: decoded(handleOffsetFetch),
   },
   {
     key: apiKey.FindCoordinator,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkFindCoordinator,
       needs('Describe', 'Group', 'for a group'),
       needs('Describe', 'TransactionalId', 'for a transactional id'),
@@ -183,40 +183,40 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
     ),
     handler: decoded(handleFindCoordinator),
   },
-  { key: apiKey.JoinGroup, authorise: checkedBy(checkJoinGroup, readGroup), handler: decoded(handleJoinGroup) },
-  { key: apiKey.Heartbeat, authorise: checkedBy(checkMember, readGroup), handler: decoded(handleHeartbeat) },
-  { key: apiKey.LeaveGroup, authorise: checkedBy(checkMember, readGroup), handler: decoded(handleLeaveGroup) },
-  { key: apiKey.SyncGroup, authorise: checkedBy(checkMember, readGroup), handler: decoded(handleSyncGroup) },
+  { key: apiKey.JoinGroup, authorize: checkedBy(checkJoinGroup, readGroup), handler: decoded(handleJoinGroup) },
+  { key: apiKey.Heartbeat, authorize: checkedBy(checkMember, readGroup), handler: decoded(handleHeartbeat) },
+  { key: apiKey.LeaveGroup, authorize: checkedBy(checkMember, readGroup), handler: decoded(handleLeaveGroup) },
+  { key: apiKey.SyncGroup, authorize: checkedBy(checkMember, readGroup), handler: decoded(handleSyncGroup) },
   {
     key: apiKey.DescribeGroups,
-    authorise: checkedBy(checkDescribeGroups, describeGroup),
+    authorize: checkedBy(checkDescribeGroups, describeGroup),
     handler: decoded(handleDescribeGroups),
   },
   {
     key: apiKey.ListGroups,
-    authorise: checkedBy(checkListGroups, needs('Describe', 'Group', 'unless Describe on Cluster is allowed')),
+    authorize: checkedBy(checkListGroups, needs('Describe', 'Group', 'unless Describe on Cluster is allowed')),
     handler: decoded(handleListGroups),
   },
   {
     key: apiKey.ApiVersions,
-    authorise: nothing,
+    authorize: nothing,
     handler: apiVersions(
       (services) => services.cluster(),
       (services) => services.tokens.digests,
     ),
   },
-  { key: apiKey.SaslHandshake, authorise: nothing, handler: decoded(withServices(logIns, handleSaslHandshake)) },
-  { key: apiKey.SaslAuthenticate, authorise: nothing, handler: decoded(withServices(logIns, handleSaslAuthenticate)) },
-  { key: apiKey.CreateTopics, authorise: 'atController', handler: changeOfTopics },
-  { key: apiKey.DeleteTopics, authorise: 'atController', handler: changeOfTopics },
+  { key: apiKey.SaslHandshake, authorize: nothing, handler: decoded(withServices(logins, handleSaslHandshake)) },
+  { key: apiKey.SaslAuthenticate, authorize: nothing, handler: decoded(withServices(logins, handleSaslAuthenticate)) },
+  { key: apiKey.CreateTopics, authorize: 'atController', handler: changeOfTopics },
+  { key: apiKey.DeleteTopics, authorize: 'atController', handler: changeOfTopics },
   {
     key: apiKey.DeleteRecords,
-    authorise: checkedBy(checkDeleteRecords, needs('Delete', 'Topic')),
+    authorize: checkedBy(checkDeleteRecords, needs('Delete', 'Topic')),
     handler: decoded(handleDeleteRecords),
   },
   {
     key: apiKey.InitProducerId,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkInitProducerId,
       needs('Write', 'TransactionalId', 'with a transactional id'),
       needs('IdempotentWrite', 'Cluster', 'without a transactional id, unless Write on some topic is allowed'),
@@ -225,7 +225,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.AddPartitionsToTxn,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkAddPartitionsToTxn,
       writeId,
       needs('Write', 'Topic'),
@@ -235,33 +235,33 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.AddOffsetsToTxn,
-    authorise: checkedBy(checkAddOffsetsToTxn, writeId, readGroup),
+    authorize: checkedBy(checkAddOffsetsToTxn, writeId, readGroup),
     handler: decoded(handleAddOffsetsToTxn),
   },
-  { key: apiKey.EndTxn, authorise: checkedBy(checkTransaction, writeId), handler: decoded(handleEndTxn) },
+  { key: apiKey.EndTxn, authorize: checkedBy(checkTransaction, writeId), handler: decoded(handleEndTxn) },
   {
     key: apiKey.WriteTxnMarkers,
-    authorise: checkedBy(checkWriteTxnMarkers, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
+    authorize: checkedBy(checkWriteTxnMarkers, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
     handler: decoded(handleWriteTxnMarkers),
   },
   {
     key: apiKey.TxnOffsetCommit,
-    authorise: checkedBy(checkTxnOffsetCommit, writeId, readGroup, needs('Read', 'Topic')),
+    authorize: checkedBy(checkTxnOffsetCommit, writeId, readGroup, needs('Read', 'Topic')),
     handler: decoded(handleTxnOffsetCommit),
   },
   {
     key: apiKey.DescribeTransactions,
-    authorise: checkedBy(checkDescribeTransactions, describeId, describeTopic),
+    authorize: checkedBy(checkDescribeTransactions, describeId, describeTopic),
     handler: decoded(handleDescribeTransactions),
   },
   {
     key: apiKey.ListTransactions,
-    authorise: checkedBy(checkListTransactions, describeId),
+    authorize: checkedBy(checkListTransactions, describeId),
     handler: decoded(listTransactions()),
   },
   {
     key: apiKey.OffsetForLeaderEpoch,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkOffsetForLeaderEpoch,
       needs('Describe', 'Topic', 'unless ClusterAction on Cluster is allowed'),
     ),
@@ -269,120 +269,120 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.DescribeAcls,
-    authorise: mayDescribeAcls,
+    authorize: mayDescribeAcls,
     handler: decoded(handleDescribeAcls('broker')),
   },
-  { key: apiKey.CreateAcls, authorise: 'atController', handler: toController },
-  { key: apiKey.DeleteAcls, authorise: 'atController', handler: toController },
+  { key: apiKey.CreateAcls, authorize: 'atController', handler: toController },
+  { key: apiKey.DeleteAcls, authorize: 'atController', handler: toController },
   {
     key: apiKey.DescribeConfigs,
-    authorise: mayDescribeConfigs,
+    authorize: mayDescribeConfigs,
     handler: decoded(withServices(configSources, handleDescribeConfigs)),
   },
-  { key: apiKey.AlterConfigs, authorise: 'atController', handler: handleAlterConfigs },
+  { key: apiKey.AlterConfigs, authorize: 'atController', handler: handleAlterConfigs },
   {
     key: apiKey.AlterReplicaLogDirs,
-    authorise: checkedBy(checkAlterReplicaLogDirs, needs('Alter', 'Cluster')),
+    authorize: checkedBy(checkAlterReplicaLogDirs, needs('Alter', 'Cluster')),
     handler: decoded(withDirectories(handleAlterReplicaLogDirs)),
   },
   {
     key: apiKey.DescribeLogDirs,
-    authorise: describeCluster,
+    authorize: describeCluster,
     handler: decoded(withDirectories(handleDescribeLogDirs)),
   },
   {
     key: apiKey.CreateDelegationToken,
-    authorise: 'atController',
+    authorize: 'atController',
     handler: tokenChange(refusedCreation),
   },
-  { key: apiKey.RenewDelegationToken, authorise: 'atController', handler: tokenChange(refusedChange) },
-  { key: apiKey.ExpireDelegationToken, authorise: 'atController', handler: tokenChange(refusedChange) },
+  { key: apiKey.RenewDelegationToken, authorize: 'atController', handler: tokenChange(refusedChange) },
+  { key: apiKey.ExpireDelegationToken, authorize: 'atController', handler: tokenChange(refusedChange) },
   {
     key: apiKey.DescribeDelegationToken,
-    authorise: mayDescribeTokens,
+    authorize: mayDescribeTokens,
     handler: decoded(withServices(({ tokens }) => tokens, handleDescribeDelegationToken)),
   },
-  { key: apiKey.CreatePartitions, authorise: 'atController', handler: changeOfTopics },
+  { key: apiKey.CreatePartitions, authorize: 'atController', handler: changeOfTopics },
   {
     key: apiKey.DeleteGroups,
-    authorise: checkedBy(checkDeleteGroups, needs('Delete', 'Group')),
+    authorize: checkedBy(checkDeleteGroups, needs('Delete', 'Group')),
     handler: decoded(handleDeleteGroups),
   },
-  { key: apiKey.ElectLeaders, authorise: 'atController', handler: toController },
-  { key: apiKey.IncrementalAlterConfigs, authorise: 'atController', handler: handleAlterConfigs },
-  { key: apiKey.AlterPartitionReassignments, authorise: 'atController', handler: toController },
-  { key: apiKey.ListPartitionReassignments, authorise: 'atController', handler: toController },
+  { key: apiKey.ElectLeaders, authorize: 'atController', handler: toController },
+  { key: apiKey.IncrementalAlterConfigs, authorize: 'atController', handler: handleAlterConfigs },
+  { key: apiKey.AlterPartitionReassignments, authorize: 'atController', handler: toController },
+  { key: apiKey.ListPartitionReassignments, authorize: 'atController', handler: toController },
   {
     key: apiKey.OffsetDelete,
-    authorise: checkedBy(checkOffsetDelete, needs('Delete', 'Group'), needs('Read', 'Topic')),
+    authorize: checkedBy(checkOffsetDelete, needs('Delete', 'Group'), needs('Read', 'Topic')),
     handler: decoded(handleOffsetDelete),
   },
   {
     key: apiKey.DescribeUserScramCredentials,
-    authorise: mayDescribeScramCredentials,
+    authorize: mayDescribeScramCredentials,
     handler: decoded(withServices(({ tokens }) => tokens.credentials, handleDescribeUserScramCredentials)),
   },
-  { key: apiKey.AlterUserScramCredentials, authorise: 'atController', handler: toController },
+  { key: apiKey.AlterUserScramCredentials, authorize: 'atController', handler: toController },
   {
     key: apiKey.DescribeClientQuotas,
-    authorise: checkedBy(checkDescribeClientQuotas, needs('DescribeConfigs', 'Cluster')),
+    authorize: checkedBy(checkDescribeClientQuotas, needs('DescribeConfigs', 'Cluster')),
     handler: decoded(handleDescribeClientQuotas),
   },
-  { key: apiKey.AlterClientQuotas, authorise: 'atController', handler: toController },
-  { key: apiKey.DescribeQuorum, authorise: 'atController', handler: toController },
-  { key: apiKey.UpdateFeatures, authorise: 'atController', handler: toController },
+  { key: apiKey.AlterClientQuotas, authorize: 'atController', handler: toController },
+  { key: apiKey.DescribeQuorum, authorize: 'atController', handler: toController },
+  { key: apiKey.UpdateFeatures, authorize: 'atController', handler: toController },
   {
     key: apiKey.ConsumerGroupHeartbeat,
-    authorise: checkedBy(checkConsumerGroupHeartbeat, readGroup, describeTopic),
+    authorize: checkedBy(checkConsumerGroupHeartbeat, readGroup, describeTopic),
     handler: decoded(handleConsumerGroupHeartbeat),
   },
   {
     key: apiKey.ConsumerGroupDescribe,
-    authorise: checkedBy(checkConsumerGroupDescribe, describeGroup, describeTopic),
+    authorize: checkedBy(checkConsumerGroupDescribe, describeGroup, describeTopic),
     handler: decoded(handleConsumerGroupDescribe),
   },
   {
     key: apiKey.StreamsGroupHeartbeat,
-    authorise: checkedBy(checkStreamsGroupHeartbeat, readGroup, describeTopic, createInternalTopic),
+    authorize: checkedBy(checkStreamsGroupHeartbeat, readGroup, describeTopic, createInternalTopic),
     handler: decoded(handleStreamsGroupHeartbeat),
   },
   {
     key: apiKey.StreamsGroupDescribe,
-    authorise: checkedBy(checkStreamsGroupDescribe, describeGroup, describeTopic),
+    authorize: checkedBy(checkStreamsGroupDescribe, describeGroup, describeTopic),
     handler: decoded(handleStreamsGroupDescribe),
   },
   {
     key: apiKey.StreamsGroupTopologyDescriptionUpdate,
-    authorise: checkedBy(checkMember, readGroup),
+    authorize: checkedBy(checkMember, readGroup),
     handler: decoded(handleStreamsGroupTopologyDescriptionUpdate),
   },
-  { key: apiKey.DescribeCluster, authorise: nothing, handler: decoded(handleDescribeCluster) },
+  { key: apiKey.DescribeCluster, authorize: nothing, handler: decoded(handleDescribeCluster) },
   {
     key: apiKey.DescribeProducers,
-    authorise: checkedBy(checkDescribeProducers, needs('Read', 'Topic')),
+    authorize: checkedBy(checkDescribeProducers, needs('Read', 'Topic')),
     handler: decoded(handleDescribeProducers),
   },
-  { key: apiKey.UnregisterBroker, authorise: 'atController', handler: toController },
-  { key: apiKey.UnregisterController, authorise: 'atController', handler: toController },
+  { key: apiKey.UnregisterBroker, authorize: 'atController', handler: toController },
+  { key: apiKey.UnregisterController, authorize: 'atController', handler: toController },
   {
     key: apiKey.ListConfigResources,
-    authorise: onCluster('DescribeConfigs'),
+    authorize: onCluster('DescribeConfigs'),
     handler: decoded(handleListConfigResources),
   },
   {
     key: apiKey.DescribeTopicPartitions,
-    authorise: inHandler(describeTopic),
+    authorize: inHandler(describeTopic),
     handler: decoded(handleDescribeTopicPartitions),
   },
-  { key: apiKey.AddRaftVoter, authorise: 'atController', handler: toController },
-  { key: apiKey.RemoveRaftVoter, authorise: 'atController', handler: toController },
+  { key: apiKey.AddRaftVoter, authorize: 'atController', handler: toController },
+  { key: apiKey.RemoveRaftVoter, authorize: 'atController', handler: toController },
   ...shareGroupApis,
 ];
 
 /** Served and named only with `millrace.metrics.clients.enable`, as Apache Kafka names them only with a plug-in. */
 export const telemetryApis: readonly Api<BrokerServices>[] = [
-  { key: apiKey.GetTelemetrySubscriptions, authorise: nothing, handler: decoded(handleGetTelemetrySubscriptions) },
-  { key: apiKey.PushTelemetry, authorise: nothing, handler: decoded(handlePushTelemetry) },
+  { key: apiKey.GetTelemetrySubscriptions, authorize: nothing, handler: decoded(handleGetTelemetrySubscriptions) },
+  { key: apiKey.PushTelemetry, authorize: nothing, handler: decoded(handlePushTelemetry) },
 ];
 
 /** The handlers of a shard. */
@@ -394,7 +394,7 @@ export function brokerHandlers(services: BrokerServices): ApiHandler[] {
     {
       fail: (context, error) => services.fail(context, error),
       responds: ({ api, exchange }, part) => services.metrics.countErrorsIn(exchange.privateApiKey ?? api.key, part),
-      longAnswers: services.longAnswers,
+      longResponses: services.longResponses,
       throttle: (context) => throttle(services.quotas, context, null, 0),
     },
     { topicName: topicNameIn(services.topics) },

@@ -20,7 +20,7 @@ export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerO
       const topics = asked.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map(({ partition, offsets }) =>
-          answerOf(
+          responseOf(
             partition,
             Array.from(offsets, () => left.next().value!),
           ),
@@ -52,10 +52,10 @@ function offsetsAsked({ topics }: ListOffsetsRequest): AskedTopic[] | null {
   return count === 0 ? null : asked;
 }
 
-function answerOf(partitionIndex: number, answers: readonly (Unread | number)[]) {
-  const refusal = answers.find((answer) => typeof answer === 'number');
-  if (refusal !== undefined) return { partitionIndex, errorCode: refusal };
-  const unread = answers as readonly Unread[];
+function responseOf(partitionIndex: number, responses: readonly (Unread | number)[]) {
+  const code = responses.find((response) => typeof response === 'number');
+  if (code !== undefined) return { partitionIndex, errorCode: code };
+  const unread = responses as readonly Unread[];
   return {
     partitionIndex,
     errorCode: errorCode.NONE,

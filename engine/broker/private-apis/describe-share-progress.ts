@@ -4,18 +4,18 @@ import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { HandlerOf } from '../handler.ts';
 import { askShareOwners, itemOf, type Placed, sharePlace } from '../share/share-owners.ts';
-import { groupRefusal, namedPartitions, ShareAnswer } from '../share/share-request.ts';
+import { groupError, namedPartitions, ShareResponse } from '../share/share-request.ts';
 import type { PartitionById } from '../share/share-sessions.ts';
 
 /** DescribeShareProgress: the in-flight records of share partitions that this broker leads. It needs no share session. */
 export const handleDescribeShareProgress: HandlerOf<'ShareAcknowledge'> = (request, context, services, respond) => {
-  const refused = groupRefusal(request, context, services, 'Describe');
+  const refused = groupError(request, context, services, 'Describe');
   if (refused !== null) {
     respond(refused);
     return;
   }
   const groupId = request.groupId!;
-  const made = new ShareAnswer<Init<PartitionData>>(context, services);
+  const made = new ShareResponse<Init<PartitionData>>(context, services);
   const add = (about: PartitionById, code: number, progress: ShareProgress | null = null): void => {
     const told = { partitionIndex: about.partition, errorCode: code, currentLeader: made.leaderOf(about, code) };
     made.add(about.topicId, { ...told, progress: progress ?? undefined });

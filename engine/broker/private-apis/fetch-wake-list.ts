@@ -33,9 +33,9 @@ function wait(
   { cursors, maxWaitMs }: FetchWakeListRequest,
   { peer }: Request,
   services: BrokerServices,
-  answer: (answer: FetchWakeListResponse) => void,
+  respond: (response: FetchWakeListResponse) => void,
 ): void {
-  const questions = Array.from(
+  const requests = Array.from(
     { length: services.placement.runningShards },
     (_, shard): WakeListQuery => ({ kind: 'calls', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
   );
@@ -50,24 +50,24 @@ function wait(
   };
   const giveUp = (): void => {
     end();
-    answer(nothing);
+    respond(nothing);
   };
-  let timer = services.clock.schedule(Math.min(Math.max(maxWaitMs, 0), sleepLimits.mostListenMs), giveUp);
+  let timer = services.clock.schedule(Math.min(Math.max(maxWaitMs, 0), sleepLimits.maxListenMs), giveUp);
   peer.onClose = giveUp;
   const giveUpAfter = (delayMs: number): void => {
     timer.cancel();
     timer = services.clock.schedule(delayMs, giveUp);
   };
   peer.hurry = () => giveUpAfter(0);
-  for (const [shard, question] of questions.entries()) {
+  for (const [shard, request] of requests.entries()) {
     if (isOver) return;
-    const asked = services.askCalls(shard, question, (moved) => {
+    const asked = services.askCalls(shard, request, (moved) => {
       if (isOver) return;
       // A shard that has died is asked again by the next request.
-      if (moved === undefined) giveUpAfter(sleepLimits.leastListenMs);
+      if (moved === undefined) giveUpAfter(sleepLimits.minListenMs);
       else {
         end();
-        read(questions, services, answer);
+        read(requests, services, respond);
       }
     });
     waits.push(asked);
@@ -79,16 +79,16 @@ function wait(
  * which they were read, because a partition may have been handed off in between.
  */
 function read(
-  questions: readonly WakeListQuery[],
+  requests: readonly WakeListQuery[],
   services: BrokerServices,
-  answer: (answer: FetchWakeListResponse) => void,
+  respond: (response: FetchWakeListResponse) => void,
 ) {
   const pages: TimedWakeListPage[] = [];
-  const oneDone = countdown(questions.length, () =>
-    answer({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) }),
+  const oneDone = countdown(requests.length, () =>
+    respond({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) }),
   );
-  for (const [shard, question] of questions.entries()) {
-    services.askCalls(shard, { ...question, step: 'read' }, (page) => {
+  for (const [shard, request] of requests.entries()) {
+    services.askCalls(shard, { ...request, step: 'read' }, (page) => {
       if (typeof page === 'object') pages.push(page);
       oneDone();
     });
@@ -100,7 +100,7 @@ function join(
   { joins, brokerEpoch }: FetchWakeListRequest,
   context: Request,
   services: BrokerServices,
-  answer: (answer: FetchWakeListResponse) => void,
+  respond: (response: FetchWakeListResponse) => void,
 ): void {
   const items: OwnerItem<JoinItem, boolean>[] = [];
   const rejectedJoins: WakeListPartition[] = [];
@@ -109,14 +109,14 @@ function join(
     const place = placeOf(services, services.topics.findByIdUuid(topicId), partition);
     if (typeof place === 'number') continue;
     const { owner, row, topicGeneration } = place;
-    const answered = (isTaken: boolean | undefined): void => {
+    const onResponse = (isTaken: boolean | undefined): void => {
       if (isTaken === false) rejectedJoins.push({ topicId, partition });
     };
-    items.push({ owner, item: { row, topicGeneration, leaderEpoch }, answered });
+    items.push({ owner, item: { row, topicGeneration, leaderEpoch }, onResponse });
   }
   askOwners(services, context, {
     items,
     ask: (some) => ({ kind: 'joins', items: some, follower, brokerEpoch }),
-    done: () => answer({ ...nothing, rejectedJoins }),
+    done: () => respond({ ...nothing, rejectedJoins }),
   });
 }

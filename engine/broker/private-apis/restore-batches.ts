@@ -16,11 +16,11 @@ export const handleRestoreBatches: HandlerOf<'WriteTxnMarkers'> = (request, cont
   const { owner, row, topicGeneration } = place;
   // If the shard dies, it is unknown whether the batches were appended.
   let restoreResult = restoreError(errorCode.REQUEST_TIMED_OUT);
-  const answered = (result: RestoreBatchesResponse | undefined): void => {
+  const onResponse = (result: RestoreBatchesResponse | undefined): void => {
     restoreResult = result ?? restoreResult;
   };
   askOwners<RestoreItem, RestoreBatchesResponse>(services, context, {
-    items: [{ owner, item: { row, topicGeneration, step }, answered }],
+    items: [{ owner, item: { row, topicGeneration, step }, onResponse }],
     ask: (items) => ({ kind: 'restore', items }),
     done: () => respond({ restoreResult }),
   });

@@ -36,7 +36,7 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     name: 'RestoreBatches',
     about: 'Appends batches from a backup to a partition.',
     matches: ({ markers, restoreBatches }) => markers.length === 0 && restoreBatches !== undefined,
-    authorise: checkedBy(checkRestoreBatches, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
+    authorize: checkedBy(checkRestoreBatches, needs('ClusterAction', 'Cluster', 'unless Alter on Cluster is allowed')),
     handle: handleRestoreBatches,
   }),
   carriedBy('OffsetForLeaderEpoch', {
@@ -44,14 +44,14 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     about: "A follower's long poll for the sleeping partitions that it must fetch again.",
     // The first request is a probe without the extension. Only from version 4 can the response have one.
     matches: ({ topics, replicaId }, version) => topics.length === 0 && replicaId >= 0 && version >= 4,
-    authorise: checkedBy(checkFetchWakeList, needs('ClusterAction', 'Cluster')),
+    authorize: checkedBy(checkFetchWakeList, needs('ClusterAction', 'Cluster')),
     handle: handleFetchWakeList,
   }),
   carriedBy('ListTransactions', {
     name: 'HoldCommits',
     about: 'Delays the commits of transactions while a backup takes its consistent point.',
     matches: ({ holdCommitsMs }) => holdCommitsMs !== undefined,
-    authorise: checkedBy(
+    authorize: checkedBy(
       checkHoldCommits,
       needs('ClusterAction', 'Cluster'),
       needs('Describe', 'TransactionalId', 'to see a transaction in the response'),
@@ -62,21 +62,21 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     name: 'DescribeTierStatus',
     about: "Describes the state of the broker's tiered storage.",
     matches: ({ describeTierStatus }) => describeTierStatus === true,
-    authorise: describeCluster,
+    authorize: describeCluster,
     handle: handleDescribeTierStatus,
   }),
   carriedBy('DescribeLogDirs', {
     name: 'DescribeLoad',
     about: "Describes the broker's traffic by shard, partition and client, and the lag of its groups.",
     matches: ({ describeLoad }) => describeLoad !== undefined,
-    authorise: describeCluster,
+    authorize: describeCluster,
     handle: handleDescribeLoad,
   }),
   carriedBy('ShareAcknowledge', {
     name: 'DescribeShareProgress',
     about: 'Describes the locks and delivery counts of share partitions.',
     matches: ({ describeProgress }) => describeProgress === true,
-    authorise: inHandler(needs('Describe', 'Group'), needs('Describe', 'Topic')),
+    authorize: inHandler(needs('Describe', 'Group'), needs('Describe', 'Topic')),
     handle: handleDescribeShareProgress,
   }),
 ];

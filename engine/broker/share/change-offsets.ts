@@ -1,7 +1,7 @@
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '../../protocol/group-calls.ts';
 import { callGroupAndWait } from '../ask-groups.ts';
-import { shareGroupRefusal } from '../group-protocols.ts';
+import { shareGroupError } from '../group-protocols.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -19,7 +19,7 @@ export function changeShareOffsets<Call extends ChangeOfOffsets>(
     respond({ errorCode: code, errorMessage: isOff ? 'The version of API is not supported.' : errorMessage(code) });
   };
   const { groupId } = call.request;
-  const refused = shareGroupRefusal(services, groupId);
+  const refused = shareGroupError(services, groupId);
   if (refused !== errorCode.NONE) refuse(refused);
   else callGroupAndWait(services, context, groupId, call, (code, reply) => (reply ? respond(reply) : refuse(code)));
 }

@@ -71,14 +71,14 @@ export class Gathering {
 
   private waitAtAll(): void {
     let left = this.parts.length;
-    const answered = (): void => {
+    const onResponse = (): void => {
       left -= 1;
       if (left === 0 || this.gathered.size > 0 || this.terms.minBytes <= 0) this.finish();
     };
-    for (const part of this.parts) if (!this.isOver) this.ask(part, this.terms, answered);
+    for (const part of this.parts) if (!this.isOver) this.ask(part, this.terms, onResponse);
   }
 
-  private ask([owner, placed]: Part, terms: FetchTerms, answered: () => void): void {
+  private ask([owner, placed]: Part, terms: FetchTerms, onResponse: () => void): void {
     const { shares, shard, shards } = this.services;
     const { groupId, memberId } = this.session;
     const asked = { owner, fetchId: shares.sessions.nextFetchId(shard, shards) };
@@ -87,9 +87,9 @@ export class Gathering {
     shares.ask(
       owner,
       { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, terms },
-      (answer) => {
+      (response) => {
         this.open.splice(this.open.indexOf(asked), 1);
-        const deliveries = answer ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
+        const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
         const into = this.isOver ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
         if (this.isOver) {
@@ -97,7 +97,7 @@ export class Gathering {
           return;
         }
         for (const delivery of deliveries) this.subtract(delivery);
-        answered();
+        onResponse();
       },
     );
   }

@@ -1,7 +1,7 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { ShareItem, ShareQuestion, ShareResponses } from '../../protocol/share-calls.ts';
+import type { ShareItem, SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { Access } from '../../security/access.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
 import { type PartitionPlace, placeOf } from '../ask-owners.ts';
@@ -37,21 +37,21 @@ export function itemOf({ place }: Placed<unknown>): ShareItem {
 }
 
 /** The requests that have one result for each partition. */
-type ShareItemsRequest = Extract<ShareQuestion, { items: unknown }>;
+type ShareItemsRequest = Extract<SharePartitionRequest, { items: unknown }>;
 
 /** Asks all owners at once. `answered` gets undefined for the partitions of a shard that died. */
 export function askShareOwners<About, Request extends ShareItemsRequest>(
   { shares }: BrokerServices,
   all: readonly Placed<About>[],
-  question: (some: readonly Placed<About>[]) => Request,
-  answered: (about: About, answer: ShareResponses[Request['step']][number] | undefined) => void,
+  request: (some: readonly Placed<About>[]) => Request,
+  onResponse: (about: About, response: ShareResponses[Request['step']][number] | undefined) => void,
   done: () => void,
 ): void {
   const owners = [...byOwner(all)];
   const oneDone = countdown(owners.length, done);
   for (const [owner, some] of owners) {
-    shares.ask(owner, question(some), (answers) => {
-      for (const [index, { about }] of some.entries()) answered(about, answers?.[index]);
+    shares.ask(owner, request(some), (responses) => {
+      for (const [index, { about }] of some.entries()) onResponse(about, responses?.[index]);
       oneDone();
     });
   }
@@ -74,11 +74,11 @@ export function giveBack(
   { groupId, memberId }: MemberSession,
   locked: readonly Locked[],
 ): void {
-  const question = (some: readonly Placed<Locked>[]): ShareItemsRequest => {
+  const request = (some: readonly Placed<Locked>[]): ShareItemsRequest => {
     const items = some.map((one) => ({ ...itemOf(one), acquired: one.about.acquired }));
     return { kind: 'share', step: 'giveBack', groupId, memberId, items };
   };
-  askShareOwners(services, stillLed(services, locked), question, unheeded, unheeded);
+  askShareOwners(services, stillLed(services, locked), request, unheeded, unheeded);
 }
 
 /** Ends a session and releases its member's records. `done` when that is stored. */
@@ -87,8 +87,8 @@ export function endSession(services: BrokerServices, session: MemberSession, don
   services.shares.sessions.remove(session);
   // A session that was replaced has left its locks to its successor.
   const led = isOver ? [] : stillLed(services, partitions.values());
-  const question = (some: readonly Placed<unknown>[]): ShareItemsRequest => {
+  const request = (some: readonly Placed<unknown>[]): ShareItemsRequest => {
     return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };
   };
-  askShareOwners(services, led, question, unheeded, done);
+  askShareOwners(services, led, request, unheeded, done);
 }

@@ -6,7 +6,7 @@ import {
   type Acknowledgement,
   acknowledgeType,
   type ShareOutcome,
-  type ShareQuestion,
+  type SharePartitionRequest,
   succeeded,
 } from '../../protocol/share-calls.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
@@ -36,35 +36,35 @@ export interface ShareRequest {
   }[];
 }
 
-export function refusal(code: number, message = errorMessage(code)): ShareOutcome {
+export function errorOf(code: number, message = errorMessage(code)): ShareOutcome {
   return { errorCode: code, errorMessage: message };
 }
 
 /** Why the client may not ask about the group; null if it may. */
-export function groupRefusal(
+export function groupError(
   { groupId }: ShareRequest,
   context: Request,
   services: BrokerServices,
   operation: AclOperation = 'Read',
 ): ShareOutcome | null {
   if (!servesShareGroups(services)) return { errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage: null };
-  if (groupId === null) return refusal(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
-  if (!context.access.allows(operation, 'Group', groupId)) return refusal(errorCode.GROUP_AUTHORIZATION_FAILED);
+  if (groupId === null) return errorOf(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
+  if (!context.access.allows(operation, 'Group', groupId)) return errorOf(errorCode.GROUP_AUTHORIZATION_FAILED);
   const fault = shareGroupIdFault(groupId);
-  return fault === null ? null : refusal(errorCode.INVALID_REQUEST, fault);
+  return fault === null ? null : errorOf(errorCode.INVALID_REQUEST, fault);
 }
 
-export function memberRefusal({ memberId }: ShareRequest): ShareOutcome | null {
+export function memberError({ memberId }: ShareRequest): ShareOutcome | null {
   const isValid = memberId !== null && memberId.length > 0 && memberId.length <= longestMemberId;
-  return isValid ? null : refusal(errorCode.INVALID_REQUEST, 'Invalid member id in the request.');
+  return isValid ? null : errorOf(errorCode.INVALID_REQUEST, 'Invalid member id in the request.');
 }
 
 /** The session that a request continues or closes. */
 export function continueSession(request: ShareRequest, { shares }: BrokerServices): MemberSession | ShareOutcome {
   const session = shares.sessions.get(request.groupId!, request.memberId!);
-  if (session === undefined) return refusal(errorCode.SHARE_SESSION_NOT_FOUND);
+  if (session === undefined) return errorOf(errorCode.SHARE_SESSION_NOT_FOUND);
   if (request.shareSessionEpoch === shareEpoch.close) return session;
-  if (request.shareSessionEpoch !== session.nextEpoch) return refusal(errorCode.INVALID_SHARE_SESSION_EPOCH);
+  if (request.shareSessionEpoch !== session.nextEpoch) return errorOf(errorCode.INVALID_SHARE_SESSION_EPOCH);
   session.advance();
   return session;
 }
@@ -109,14 +109,14 @@ export function acknowledge(
     else if (typeof place === 'number') about.outcome = { errorCode: place, errorMessage: null };
     else if (about.batches.length > 0) placed.push({ place, about });
   }
-  const question = (some: readonly Placed<Acknowledged>[]): ShareQuestion & { step: 'acknowledge' } => {
+  const query = (some: readonly Placed<Acknowledged>[]): SharePartitionRequest & { step: 'acknowledge' } => {
     const items = some.map((one) => ({ ...itemOf(one), batches: one.about.batches }));
     return { kind: 'share', step: 'acknowledge', groupId: request.groupId!, memberId: request.memberId!, items };
   };
-  const answered = (about: Acknowledged, outcome: ShareOutcome | undefined): void => {
-    about.outcome = outcome ?? refusal(errorCode.REQUEST_TIMED_OUT);
+  const onResponse = (about: Acknowledged, outcome: ShareOutcome | undefined): void => {
+    about.outcome = outcome ?? errorOf(errorCode.REQUEST_TIMED_OUT);
   };
-  askShareOwners(services, placed, question, answered, done);
+  askShareOwners(services, placed, query, onResponse, done);
 }
 
 function areWellFormed(batches: readonly Acknowledgement[], highestType: number): boolean {
@@ -131,7 +131,7 @@ function areWellFormed(batches: readonly Acknowledgement[], highestType: number)
 }
 
 /** The topics and partitions of an answer, and the addresses of the leaders that it names (KIP-951). */
-export class ShareAnswer<Partition> {
+export class ShareResponse<Partition> {
   private readonly topics = new Map<TopicId, Partition[]>();
   private readonly hints: LeaderHints;
 

@@ -1,15 +1,15 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { ShareQuestion, ShareResponses } from '../../protocol/share-calls.ts';
+import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { ShareSessions } from './share-sessions.ts';
 
 /** What ShareFetch and ShareAcknowledge need from their shard. */
 export interface ShareServices {
   readonly sessions: ShareSessions;
   /** `answered` may be called at once. It gets undefined if the other shard died before it could answer. */
-  ask<Request extends ShareQuestion>(
+  ask<Request extends SharePartitionRequest>(
     owner: ThreadIndex,
-    question: Request,
-    answered: (answer: ShareResponses[Request['step']] | undefined) => void,
+    request: Request,
+    onResponse: (response: ShareResponses[Request['step']] | undefined) => void,
   ): void;
   /** A session has ended with its connection. */
   countEviction(): void;

@@ -5,9 +5,9 @@ import type { Acquired } from '../../protocol/share-calls.ts';
 export const shareEpoch = { open: 0, close: -1 } as const;
 
 /** The partitions in all sessions of a shard. */
-const mostPartitions = 250_000;
+const maxPartitions = 250_000;
 /** Beyond this number a session gets only partitions that are led here, so that made-up ones keep nobody out. */
-const mostForAnyPartition = mostPartitions / 2;
+const maxForAnyPartition = maxPartitions / 2;
 
 export interface PartitionById {
   readonly topicId: TopicId;
@@ -97,7 +97,7 @@ export class ShareSessions {
     const known = session.partitions.get(key);
     if (known?.isForgotten === false) return true;
     if (known === undefined) {
-      if (this.partitionCount >= (isLed() ? mostPartitions : mostForAnyPartition)) return false;
+      if (this.partitionCount >= (isLed() ? maxPartitions : maxForAnyPartition)) return false;
       this.partitionCount += 1;
     }
     session.partitions.set(key, { topicId, partition, mustTell: true, isForgotten: false });
@@ -108,7 +108,7 @@ export class ShareSessions {
   adoptPartitions(session: MemberSession, partitions: readonly SessionPartition[]): boolean {
     for (const known of partitions) session.partitions.set(partitionKey(known.topicId, known.partition), known);
     this.partitionCount += partitions.length;
-    return this.partitionCount <= mostPartitions;
+    return this.partitionCount <= maxPartitions;
   }
 
   /** `mayHoldLocks`: the partition is led here, so the end of the session must release its records. */

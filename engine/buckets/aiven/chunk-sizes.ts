@@ -12,7 +12,7 @@ export function encodeChunkSizes(sizes: readonly number[]): string {
   const others = sizes.slice(0, -1);
   const smallest = others.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
   const spread = others.reduce((a, b) => Math.max(a, b - smallest), 0);
-  const width = [0xff, 0xffff, 0xffffff, Number.POSITIVE_INFINITY].findIndex((most) => spread <= most) + 1;
+  const width = [0xff, 0xffff, 0xffffff, Number.POSITIVE_INFINITY].findIndex((max) => spread <= max) + 1;
   const bytes = Buffer.alloc(others.length === 0 ? 8 : 13 + others.length * width);
   bytes.writeInt32BE(sizes.length);
   if (others.length > 0) {

@@ -65,9 +65,9 @@ function objectIn(parent: Fields, name: string): Fields {
   return value as Fields;
 }
 
-function sizeIn(parent: Fields, name: string, least = 0): number {
+function sizeIn(parent: Fields, name: string, min = 0): number {
   const value = parent[name];
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least) return value;
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= min) return value;
   throw new Error(`${name} is not a size`);
 }
 

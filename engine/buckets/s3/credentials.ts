@@ -141,16 +141,16 @@ export function fromWebIdentity(env: Variables, service: () => URL, nowMs = Date
     const body = Buffer.from(form.toString());
     const headers = { 'content-type': 'application/x-www-form-urlencoded', 'content-length': String(body.length) };
     const request = { what, origin, method: 'POST', target: origin.pathname, headers, body: [body], agent: undefined };
-    const answer = await send({ ...request, silenceMs: tokenServiceSilenceMs }, undefined);
-    const xml = new TextDecoder().decode(await readAll(answer.body, maxFileBytes, `${what} failed: the answer`));
+    const response = await send({ ...request, silenceMs: tokenServiceSilenceMs }, undefined);
+    const xml = new TextDecoder().decode(await readAll(response.body, maxFileBytes, `${what} failed: the answer`));
     const [id, secret, token] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) => textOf(xml, name));
     const credentials = credentialsOf(id, secret, token);
     const validUntilMs = Date.parse(textOf(xml, 'Expiration'));
     if (credentials !== null && !Number.isNaN(validUntilMs)) {
       return { credentials, renewAtMs: nowMs() + Math.max((validUntilMs - nowMs()) / 2, rereadMs), validUntilMs };
     }
-    const message = `${what} failed: ${answer.status} ${textOf(xml, 'Code')}: ${textOf(xml, 'Message').slice(0, 300)}`;
-    const passes = answer.status >= 500 || answer.status === 429;
+    const message = `${what} failed: ${response.status} ${textOf(xml, 'Code')}: ${textOf(xml, 'Message').slice(0, 300)}`;
+    const passes = response.status >= 500 || response.status === 429;
     throw passes ? new RetriableError('unreachable', message) : new StoreError('forbidden', message);
   }, nowMs);
 }

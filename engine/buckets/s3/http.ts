@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly silenceMs: number;
 }
 
-export interface StreamedAnswer {
+export interface StreamedResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** Must be read, or begun and left; else call `discard`. */
@@ -49,7 +49,7 @@ function silence(request: HttpRequest): Error {
   return new Error(`no answer for ${request.silenceMs} ms`);
 }
 
-export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<StreamedAnswer> {
+export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<StreamedResponse> {
   checkSignal(signal, request.what);
   const { origin, method, headers, agent } = request;
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
@@ -63,21 +63,21 @@ export async function send(request: HttpRequest, signal: StopSignal | undefined)
     sent.on('timeout', () => sent.destroy(silence(request)));
     for (const piece of request.body) sent.write(piece);
     sent.end();
-    const answer = await promise;
+    const response = await promise;
     sent.setTimeout(0);
-    const { statusCode = 0 } = answer;
-    const body = piecesOf(request, answer, signal);
-    return { status: statusCode, headers: answer.headers, body, discard: () => answer.destroy() };
+    const { statusCode = 0 } = response;
+    const body = piecesOf(request, response, signal);
+    return { status: statusCode, headers: response.headers, body, discard: () => response.destroy() };
   } catch (error) {
     throw failure(request, error);
   }
 }
 
-async function* piecesOf(request: HttpRequest, answer: IncomingMessage, signal: StopSignal | undefined): ByteStream {
+async function* piecesOf(request: HttpRequest, response: IncomingMessage, signal: StopSignal | undefined): ByteStream {
   let isWaiting = true;
-  const timer = setTimeout(() => isWaiting && answer.destroy(silence(request)), request.silenceMs).unref();
+  const timer = setTimeout(() => isWaiting && response.destroy(silence(request)), request.silenceMs).unref();
   try {
-    for await (const piece of answer) {
+    for await (const piece of response) {
       isWaiting = false;
       yield piece;
       checkSignal(signal, request.what);

@@ -6,7 +6,7 @@ import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../b
 import { sizeOf } from '../pieces.ts';
 import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
-import { RetriableError, type StreamedAnswer, send } from './http.ts';
+import { RetriableError, type StreamedResponse, send } from './http.ts';
 import { digest, encodePath, encodeQuery, sign } from './signature.ts';
 import { WideAgent } from './wide-agent.ts';
 import { textOf } from './xml.ts';
@@ -43,7 +43,7 @@ export interface S3Request {
   readonly isSlow?: boolean;
 }
 
-export interface S3Answer {
+export interface S3Response {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
@@ -56,7 +56,7 @@ const maxSkewMs = 5 * 60_000;
 const firstWaitMs = 50;
 const maxWaitMs = 5000;
 /** A page of a thousand keys of the greatest length, all escaped, fits. */
-const maxAnswerBytes = 8 << 20;
+const maxResponseBytes = 8 << 20;
 const slowFactor = 10;
 /** Below the 20 s after which S3 closes an idle connection. */
 const idleMs = 10_000;
@@ -77,7 +77,7 @@ function reasonOf(status: number, code: string): { reason: StoreFailure; passes:
   return { reason: 'refused', passes: false };
 }
 
-function errorOf(what: string, { status, headers, text }: S3Answer): StoreError {
+function errorOf(what: string, { status, headers, text }: S3Response): StoreError {
   const code = textOf(text, 'Code');
   const region = headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
   const isElsewhere = (status === 301 || status === 307 || code === 'AuthorizationHeaderMalformed') && region !== '';
@@ -143,14 +143,14 @@ export class S3Client {
   }
 
   /** With retries. */
-  async call(request: S3Request, signal: StopSignal | undefined): Promise<S3Answer> {
+  async call(request: S3Request, signal: StopSignal | undefined): Promise<S3Response> {
     for (const tries = new Tries(this.options.retryForMs); ; ) {
       try {
-        const answer = await this.read(request, await this.open(request, signal));
+        const response = await this.read(request, await this.open(request, signal));
         // A copy and the end of an upload send their status before they do the work.
-        if (answer.status === 200 && request.isSlow && /<Error[ >]/.test(answer.text))
-          throw errorOf(request.what, answer);
-        return answer;
+        if (response.status === 200 && request.isSlow && /<Error[ >]/.test(response.text))
+          throw errorOf(request.what, response);
+        return response;
       } catch (error) {
         await tries.failed(error, request.what, signal);
       }
@@ -158,7 +158,7 @@ export class S3Client {
   }
 
   /** One try, up to the head of a good answer. */
-  async open(request: S3Request, signal: StopSignal | undefined): Promise<StreamedAnswer> {
+  async open(request: S3Request, signal: StopSignal | undefined): Promise<StreamedResponse> {
     const { what, method, body = [] } = request;
     const { origin, agent, options } = this;
     const loading = options.credentials(this.hasExpiredToken);
@@ -174,16 +174,16 @@ export class S3Client {
     if (method === 'PUT' || method === 'POST') headers['content-length'] = String(sizeOf(body));
     const target = query === '' ? path : `${path}?${query}`;
     const silenceMs = options.silenceMs * (request.isSlow ? slowFactor : 1);
-    const answer = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
-    if (answer.status < 300 || request.expects?.includes(answer.status)) return answer;
-    const refusal = await this.read(request, answer);
-    const error = errorOf(what, refusal);
-    const isAdapted = this.adaptTo(refusal, signedAt.getTime(), 'content-md5' in own || request.body === undefined);
+    const response = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
+    if (response.status < 300 || request.expects?.includes(response.status)) return response;
+    const rejection = await this.read(request, response);
+    const error = errorOf(what, rejection);
+    const isAdapted = this.adaptTo(rejection, signedAt.getTime(), 'content-md5' in own || request.body === undefined);
     throw isAdapted ? new RetriableError(error.reason, error.message) : error;
   }
 
   /** True if the next try differs in what the server has refused. */
-  private adaptTo({ status, headers, text }: S3Answer, signedMs: number, hasMd5: boolean): boolean {
+  private adaptTo({ status, headers, text }: S3Response, signedMs: number, hasMd5: boolean): boolean {
     if (textOf(text, 'Code') === 'ExpiredToken') this.hasExpiredToken = true;
     // The response to HEAD has no body that would name the cause.
     const serverMs = Date.parse(headers.date ?? '');
@@ -198,8 +198,8 @@ export class S3Client {
     for (const sockets of Object.values(this.agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
   }
 
-  private async read(request: S3Request, { status, headers, body }: StreamedAnswer): Promise<S3Answer> {
-    const bytes = await readAll(body, maxAnswerBytes, `${request.what} failed: the answer`);
+  private async read(request: S3Request, { status, headers, body }: StreamedResponse): Promise<S3Response> {
+    const bytes = await readAll(body, maxResponseBytes, `${request.what} failed: the answer`);
     return { status, headers, text: new TextDecoder().decode(bytes) };
   }
 }

@@ -13,9 +13,9 @@ import {
 } from '../../base/object-store.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
 import { boundsOf, cut, sizeOf } from '../pieces.ts';
-import { RetriableError, type StreamedAnswer } from './http.ts';
+import { RetriableError, type StreamedResponse } from './http.ts';
 import { uploadParts } from './multipart.ts';
-import { type S3Answer, type S3Client, Tries } from './s3-client.ts';
+import { type S3Client, type S3Response, Tries } from './s3-client.ts';
 import { encodePath } from './signature.ts';
 import { elements, textOf } from './xml.ts';
 
@@ -97,13 +97,13 @@ export class S3Store implements ObjectStore {
     for (const tries = new Tries(this.client.options.retryForMs); at < end; ) {
       const headers: Record<string, string> = tag === undefined ? {} : { 'if-match': tag };
       if (at > 0 || Number.isFinite(end)) headers.range = `bytes=${at}-${Number.isFinite(end) ? end - 1 : ''}`;
-      let answer: StreamedAnswer | undefined;
+      let response: StreamedResponse | undefined;
       try {
-        answer = await this.client.open({ ...target, method: 'GET', headers, expects: [416] }, signal);
-        if (answer.status === 416) return;
-        tag ??= answer.headers.etag;
-        end = Math.min(end, objectSize(answer, at, target.what));
-        for await (const piece of answer.body) {
+        response = await this.client.open({ ...target, method: 'GET', headers, expects: [416] }, signal);
+        if (response.status === 416) return;
+        tag ??= response.headers.etag;
+        end = Math.min(end, objectSize(response, at, target.what));
+        for await (const piece of response.body) {
           const wanted = piece.subarray(0, end - at);
           at += wanted.length;
           yield wanted;
@@ -115,7 +115,7 @@ export class S3Store implements ObjectStore {
       } catch (error) {
         await tries.failed(error, target.what, signal);
       } finally {
-        answer?.discard();
+        response?.discard();
       }
     }
   }
@@ -185,7 +185,7 @@ export class S3Store implements ObjectStore {
     return { what: `${verb} ${this.address}${key}`, key: this.prefix + key };
   }
 
-  private async look(key: string, signal: StopSignal | undefined): Promise<S3Answer['headers'] | null> {
+  private async look(key: string, signal: StopSignal | undefined): Promise<S3Response['headers'] | null> {
     const target = this.target('Looking at', key);
     const { status, headers } = await this.client.call({ ...target, method: 'HEAD', expects: [404] }, signal);
     // The answer to HEAD has no body that would tell a missing object from a missing bucket.
@@ -273,7 +273,7 @@ function timeOf(text: string): number {
 }
 
 /** Infinity if the answer does not say. Throws unless the answer begins at `startBytes`. */
-function objectSize({ status, headers }: StreamedAnswer, startBytes: number, what: string): number {
+function objectSize({ status, headers }: StreamedResponse, startBytes: number, what: string): number {
   // Some servers, rclone among them, send a range with status 200.
   const range = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '');
   if (range !== null && Number(range[1]) === startBytes) return Number(range[2]);

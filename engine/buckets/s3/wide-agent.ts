@@ -2,7 +2,7 @@ import { Agent, type ClientRequestArgs } from 'node:http';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 
 const slabBytes = 1 << 20;
-const leastReadBytes = 256 << 10;
+const minReadBytes = 256 << 10;
 
 /**
  * Connections that read up to 1 MiB at a time. Node's own read 64 KiB, and a download then takes about 40 % more
@@ -12,7 +12,7 @@ export class WideAgent extends Agent {
   override createConnection(options: ClientRequestArgs): Socket {
     // No byte of a slab is written twice, so a reader may keep what it was given.
     let rest = Buffer.alloc(0);
-    const buffer = () => (rest.length < leastReadBytes ? (rest = Buffer.allocUnsafeSlow(slabBytes)) : rest);
+    const buffer = () => (rest.length < minReadBytes ? (rest = Buffer.allocUnsafeSlow(slabBytes)) : rest);
     const callback = (sizeBytes: number) => {
       const piece = rest.subarray(0, sizeBytes);
       rest = rest.subarray(sizeBytes);

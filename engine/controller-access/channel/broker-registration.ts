@@ -83,7 +83,7 @@ export class BrokerRegistration {
   #epoch: Offset = -1;
   #wasUnfenced = false;
   /** Whether a controller answered the last registration. */
-  #wasAnswered = false;
+  #gotResponse = false;
   #timer: Timer | null = null;
   #asking = false;
   /** Until then the broker asks to stay fenced. */
@@ -97,7 +97,7 @@ export class BrokerRegistration {
   #saidCordoned: readonly DirectoryId[] = [];
   #saidSilent: readonly NodeId[] = [];
   /** The error of the last failed registration, so that retries do not log it again. */
-  #saidRefusal = 0;
+  #saidError = 0;
   /** The controller no longer knows the epoch. */
   #isStale = false;
   #registrationLimit: Timer | null = null;
@@ -132,7 +132,7 @@ export class BrokerRegistration {
   #limitRegistration(): void {
     const { clock, registrationTimeoutMs, waitsForController } = this.#options;
     this.#registrationLimit = clock.schedule(registrationTimeoutMs, () => {
-      if (waitsForController && !this.#wasAnswered) this.#limitRegistration();
+      if (waitsForController && !this.#gotResponse) this.#limitRegistration();
       else this.#refused(`no controller took its registration within ${registrationTimeoutMs} ms`);
     });
   }
@@ -247,13 +247,13 @@ export class BrokerRegistration {
 
   #registered(response: BrokerRegistrationResponse | null): void {
     const { logger } = this.#options;
-    this.#wasAnswered = response !== null;
+    this.#gotResponse = response !== null;
     const code = response?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
     if (response !== null && code === 0) {
       this.#registrationLimit?.cancel();
       this.#epoch = Number(response.brokerEpoch);
       this.#isStale = false;
-      this.#saidRefusal = 0;
+      this.#saidError = 0;
       if (this.#phase === 'registering') this.#phase = 'running';
       this.#options.registered?.();
       this.#heartbeat();
@@ -263,8 +263,8 @@ export class BrokerRegistration {
       this.#refused(errorName(code) ?? String(code));
       return;
     }
-    if (code !== this.#saidRefusal) logger.info({ error: errorName(code) }, this.#waitsFor(code));
-    this.#saidRefusal = code;
+    if (code !== this.#saidError) logger.info({ error: errorName(code) }, this.#waitsFor(code));
+    this.#saidError = code;
     this.#later(registrationRetryMs, () => this.#registerBroker());
   }
 
@@ -286,7 +286,7 @@ export class BrokerRegistration {
     }
     const request = (version: number): object => this.#heartbeatRequest(version);
     this.#ask(keys.heartbeat, request, (response) =>
-      this.#heartbeatAnswered(response as BrokerHeartbeatResponse | null),
+      this.#onHeartbeatResponse(response as BrokerHeartbeatResponse | null),
     );
   }
 
@@ -311,7 +311,7 @@ export class BrokerRegistration {
     };
   }
 
-  #heartbeatAnswered(response: BrokerHeartbeatResponse | null): void {
+  #onHeartbeatResponse(response: BrokerHeartbeatResponse | null): void {
     const { heartbeatIntervalMs } = this.#options;
     const code = response?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
     if (code === errorCode.STALE_BROKER_EPOCH || code === errorCode.BROKER_ID_NOT_REGISTERED || this.#isStale) {
@@ -328,7 +328,7 @@ export class BrokerRegistration {
       this.#heartbeatIn(Math.min(registrationRetryMs, heartbeatIntervalMs));
       return;
     }
-    this.#contact.answered();
+    this.#contact.onResponse();
     if (this.#phase === 'leaving') {
       this.#limitSilence();
       if (response.shouldShutDown) this.#finish();
@@ -378,12 +378,12 @@ export class BrokerRegistration {
   }
 
   /** Sends one request at a time; answers that come after `close` are ignored. */
-  #ask(apiKey: number, request: Parameters<Ask>[1], answered: (response: object | null) => void): void {
+  #ask(apiKey: number, request: Parameters<Ask>[1], onResponse: (response: object | null) => void): void {
     this.#asking = true;
     this.#options.ask(apiKey, request, (response) => {
       this.#asking = false;
       if (this.#phase === 'gone') return;
-      answered(response);
+      onResponse(response);
     });
   }
 

@@ -6,7 +6,7 @@ import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';
-import { envelopeVersion, openEnvelopeAnswer, type PassedOn, sealEnvelope } from './envelope.ts';
+import { envelopeVersion, openEnvelopeResponse, type PassedOn, sealEnvelope } from './envelope.ts';
 
 /** The controller of this process, asked as if through a listener of its own. */
 export interface OwnController {
@@ -60,17 +60,17 @@ export function clientRequest(
     bytes: body.length,
     timeoutMs,
     encode: () => sealEnvelope(request),
-    askOwn: (respond) => own.handle(key, version, body, request.context, (answer) => respond(version, answer)),
-    isMisdirected: (_version, answer, isOwn) => {
-      if (isOwn) return !own.isActive() && saysNotController(response, version, answer);
-      return openEnvelopeAnswer(answer, key, version).errorCode === errorCode.NOT_CONTROLLER;
+    askOwn: (respond) => own.handle(key, version, body, request.context, (response) => respond(version, response)),
+    isMisdirected: (_version, result, isOwn) => {
+      if (isOwn) return !own.isActive() && saysNotController(response, version, result);
+      return openEnvelopeResponse(result, key, version).errorCode === errorCode.NOT_CONTROLLER;
     },
     done: (outcome) => {
       if (outcome.kind !== 'answered' || outcome.isOwn) {
         done(outcome);
         return;
       }
-      const opened = openEnvelopeAnswer(outcome.body, key, version);
+      const opened = openEnvelopeResponse(outcome.body, key, version);
       if (opened.body === null) done({ kind: 'failed', errorCode: opened.errorCode });
       else done({ kind: 'answered', version, body: opened.body, isOwn: false });
     },
@@ -82,7 +82,7 @@ export function clientRequest(
  * requests that Raft answers.
  */
 export function saysNotController(response: MessageCodec, version: number, body: Uint8Array): boolean {
-  const answer = nullWhereBroken(() => response.decode(new Reader(body), version));
+  const result = nullWhereBroken(() => response.decode(new Reader(body), version));
   // A broken answer goes to the client as it is.
-  return answer !== null && hasErrorCode(answer, errorCode.NOT_CONTROLLER);
+  return result !== null && hasErrorCode(result, errorCode.NOT_CONTROLLER);
 }

@@ -185,7 +185,7 @@ export class ControllerChannel {
         if (this.#connection !== connection) return;
         this.#inFlight -= 1;
         if (body === null) this.#retryElsewhere();
-        else this.#answered(pending, attempt, version, body, false);
+        else this.#onResponse(pending, attempt, version, body, false);
       },
     );
   }
@@ -193,7 +193,7 @@ export class ControllerChannel {
   #askOwn(pending: Pending): void {
     const attempt = this.#attempted(pending);
     pending.request.askOwn((version, body) => {
-      if (body !== null) this.#answered(pending, attempt, version, body, true);
+      if (body !== null) this.#onResponse(pending, attempt, version, body, true);
       else if (attempt === pending.attempt) this.#finish(pending, { kind: 'malformed' });
     });
   }
@@ -204,7 +204,7 @@ export class ControllerChannel {
     return pending.attempt;
   }
 
-  #answered(pending: Pending, attempt: number, version: number, body: Uint8Array, isOwn: boolean): void {
+  #onResponse(pending: Pending, attempt: number, version: number, body: Uint8Array, isOwn: boolean): void {
     const isAwaited = this.#pending.has(pending) && pending.attempt === attempt;
     if (isAwaited && pending.request.isMisdirected(version, body, isOwn)) {
       pending.isSent = false;

@@ -21,7 +21,7 @@ export class ControllerContact {
     return this.#isLost;
   }
 
-  answered(): void {
+  onResponse(): void {
     if (this.#isLost) this.#logger.info({}, 'an active controller answers this broker again');
     this.#failingSinceMs = null;
     this.#isLost = false;

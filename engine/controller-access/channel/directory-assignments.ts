@@ -26,7 +26,7 @@ export interface DirectoryAssignmentsOptions {
   /** Whether the controller tracks the directories of replicas (metadata.version 3.7-IV2). */
   areAssigned(): boolean;
   /** Sends a request of this broker's own to the active controller. Null: no controller answered. */
-  send(apiKey: number, version: number, body: Uint8Array, answered: (body: Uint8Array | null) => void): void;
+  send(apiKey: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void;
 }
 
 const version = 0;

@@ -56,17 +56,17 @@ export interface OpenedEnvelope {
 }
 
 /** Opens an Envelope's answer. If it is broken, it is of no use to the client either. */
-export function openEnvelopeAnswer(bytes: Uint8Array, apiKey: number, version: number): OpenedEnvelope {
+export function openEnvelopeResponse(bytes: Uint8Array, apiKey: number, version: number): OpenedEnvelope {
   try {
-    const answer = decodeEnvelopeResponse(new Reader(bytes), envelopeVersion);
-    if (answer.errorCode !== errorCode.NONE || answer.responseData === null) {
-      return { errorCode: answer.errorCode || errorCode.UNKNOWN_SERVER_ERROR, body: null };
+    const response = decodeEnvelopeResponse(new Reader(bytes), envelopeVersion);
+    if (response.errorCode !== errorCode.NONE || response.responseData === null) {
+      return { errorCode: response.errorCode || errorCode.UNKNOWN_SERVER_ERROR, body: null };
     }
-    const reader = new Reader(answer.responseData);
-    const answeredId = reader.int32();
+    const reader = new Reader(response.responseData);
+    const respondedId = reader.int32();
     if (apiRow(apiKey)!.responseHeaderVersion(version) === 1) reader.skipTags();
-    if (answeredId !== correlationId) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };
-    return { errorCode: errorCode.NONE, body: answer.responseData.slice(reader.position) };
+    if (respondedId !== correlationId) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };
+    return { errorCode: errorCode.NONE, body: response.responseData.slice(reader.position) };
   } catch (error) {
     if (error instanceof ProtocolError) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };
     throw error;

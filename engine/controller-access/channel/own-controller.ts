@@ -6,7 +6,7 @@ import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 import type { OwnController } from './channel-requests.ts';
-import { quorumRefusal } from './quorum-permission.ts';
+import { quorumError } from './quorum-permission.ts';
 
 export interface OwnControllerParts {
   readonly controller: Pick<Controller, 'isActive' | 'handle'>;
@@ -20,8 +20,8 @@ export interface OwnControllerParts {
 /** Asks the controller and the quorum of this process directly, as its listener would. */
 export function ownController(parts: OwnControllerParts): OwnController {
   const { controller, quorum, logger, authorizer, changeVoters } = parts;
-  const answeredBy = (answer: Promise<Uint8Array | null>, respond: RespondWithBody): void => {
-    answer.then(respond, (error: unknown) => {
+  const respondedBy = (response: Promise<Uint8Array | null>, respond: RespondWithBody): void => {
+    response.then(respond, (error: unknown) => {
       logger.error({ err: error }, 'a request to the quorum failed');
       respond(null);
     });
@@ -35,10 +35,10 @@ export function ownController(parts: OwnControllerParts): OwnController {
         return;
       }
       const isTrusted = authorizer === undefined || context.isOwnBroker === true;
-      const refusal = isTrusted ? null : quorumRefusal(authorizer.accessOf(context.identity), key, version);
-      if (refusal !== null) answeredBy(refusal, respond);
-      else if (key === apiKey.DescribeQuorum) answeredBy(describeQuorumApi(quorum, version, body), respond);
-      else answeredBy(changeVoters!(key, version, body), respond);
+      const error = isTrusted ? null : quorumError(authorizer.accessOf(context.identity), key, version);
+      if (error !== null) respondedBy(error, respond);
+      else if (key === apiKey.DescribeQuorum) respondedBy(describeQuorumApi(quorum, version, body), respond);
+      else respondedBy(changeVoters!(key, version, body), respond);
     },
   };
 }

@@ -14,7 +14,7 @@ export function quorumOperation(key: number): AclOperation {
 }
 
 /** For requests that the quorum answers itself: the refusal if the sender lacks the permission, otherwise null. */
-export function quorumRefusal(access: Access, key: number, version: number): Promise<Uint8Array> | null {
+export function quorumError(access: Access, key: number, version: number): Promise<Uint8Array> | null {
   if (access.allows(quorumOperation(key), 'Cluster', clusterName)) return null;
   return apiRow(key)!
     .loadResponse()

@@ -6,7 +6,7 @@ import { loadCall } from '../../controller/api-calls.ts';
 import type { RequestContext } from '../../controller/controller-requests.ts';
 import { WaitingRequests } from '../../controller/waiting-requests.ts';
 import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
-import { encodeAnswer } from '../../protocol/encode-answer.ts';
+import { encodeResponse } from '../../protocol/encode-answer.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
@@ -74,19 +74,19 @@ export class ToController {
    * Forwards a request from a shard. Null: the request could not be read, or no controller answered a request of the
    * broker's own.
    */
-  forward(message: ForwardMessage, answered: (body: Uint8Array | null) => void): void {
+  forward(message: ForwardMessage, onResponse: (body: Uint8Array | null) => void): void {
     const row = apiRow(message.apiKey);
     if (row === undefined) {
-      answered(null);
+      onResponse(null);
       return;
     }
     const send = message.isOfBroker ? this.#sendOwn : this.#sendClients;
-    row.loadResponse().then((response) => send.call(this, row, message, response, answered), this.#options.failed);
+    row.loadResponse().then((response) => send.call(this, row, message, response, onResponse), this.#options.failed);
   }
 
   /** Sends a request of this broker's own, in one version. Null: no controller answered. */
-  sendOwn(key: number, version: number, body: Uint8Array, answered: (body: Uint8Array | null) => void): void {
-    this.forward({ type: 'forward', id: 0, apiKey: key, version, ...ownOrigin, isOfBroker: true, body }, answered);
+  sendOwn(key: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
+    this.forward({ type: 'forward', id: 0, apiKey: key, version, ...ownOrigin, isOfBroker: true, body }, onResponse);
   }
 
   /** Every shard has applied the image up to and including `imageOffset`. */
@@ -135,13 +135,13 @@ export class ToController {
     row: ApiRow,
     message: ForwardMessage,
     response: MessageCodec,
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
   ): void {
     const { replication, own, context, logger } = this.#options;
     const { version, body } = message;
     const done = (outcome: ChannelOutcome): void => {
       if (outcome.kind !== 'answered') logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller answered');
-      answered(outcome.kind === 'answered' ? outcome.body : null);
+      onResponse(outcome.kind === 'answered' ? outcome.body : null);
     };
     const asked = { apiKey: row.key, minVersion: version, maxVersion: version, timeoutMs: limits.attemptMs };
     replication.send(brokerRequest(own, { ...asked, bytes: body.length, context, response, encode: () => body, done }));
@@ -152,20 +152,20 @@ export class ToController {
     row: ApiRow,
     message: ForwardMessage,
     response: MessageCodec,
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
   ): void {
     const { identity, clientId, version, body } = message;
     const { own } = this.#options;
     const context = message.isForClient === true ? this.#options.context : { identity, clientId };
     if (!own.isActive()) {
-      this.#passOn(row, message, context, response, answered);
+      this.#passOn(row, message, context, response, onResponse);
       return;
     }
-    own.handle(row.key, version, body, context, (answer) => {
+    own.handle(row.key, version, body, context, (result) => {
       // The controller may have lost its leadership before it decided.
-      const isElsewhere = answer !== null && !own.isActive() && saysNotController(response, version, answer);
-      if (isElsewhere) this.#passOn(row, message, context, response, answered);
-      else answered(answer);
+      const isElsewhere = result !== null && !own.isActive() && saysNotController(response, version, result);
+      if (isElsewhere) this.#passOn(row, message, context, response, onResponse);
+      else onResponse(result);
     });
   }
 
@@ -174,13 +174,13 @@ export class ToController {
     message: ForwardMessage,
     context: RequestContext,
     response: MessageCodec,
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
   ): void {
     const { forwarding, own } = this.#options;
     const done: Parameters<typeof clientRequest>[4] = (outcome) => {
-      if (outcome.kind !== 'answered') this.#refuse(row, message, response, outcome, answered);
-      else if (outcome.isOwn || lookups.has(row.key)) answered(outcome.body);
-      else this.#whenSeenHere(outcome.body, answered);
+      if (outcome.kind !== 'answered') this.#refuse(row, message, response, outcome, onResponse);
+      else if (outcome.isOwn || lookups.has(row.key)) onResponse(outcome.body);
+      else this.#whenSeenHere(outcome.body, onResponse);
     };
     const { version, body, isForClient } = message;
     if (isForClient !== true) {
@@ -194,11 +194,11 @@ export class ToController {
   /**
    * Answers once this broker has applied what the leader had committed, so that the client finds here what it created.
    */
-  #whenSeenHere(body: Uint8Array, answered: (body: Uint8Array | null) => void): void {
+  #whenSeenHere(body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     const { forwarding, own, failed } = this.#options;
     const seen = (highWatermark: Offset | null): void => {
-      if (highWatermark === null || highWatermark - 1 <= this.#publishedOffset) answered(body);
-      else this.#waitingForImage.wait(highWatermark - 1, limits.imageWaitMs, () => answered(body));
+      if (highWatermark === null || highWatermark - 1 <= this.#publishedOffset) onResponse(body);
+      else this.#waitingForImage.wait(highWatermark - 1, limits.imageWaitMs, () => onResponse(body));
     };
     leaderHighWatermark(forwarding, own, seen, failed);
   }
@@ -208,19 +208,19 @@ export class ToController {
     message: ForwardMessage,
     response: MessageCodec,
     outcome: Exclude<ChannelOutcome, { kind: 'answered' }> | { readonly kind: 'failed'; readonly errorCode: number },
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
   ): void {
     const { logger, failed } = this.#options;
-    const code = refusalCode(outcome);
+    const code = rejectionCode(outcome);
     logger.info(
       { api: row.name, outcome: outcome.kind, error: code === null ? null : errorName(code) },
       'a request of a client was not forwarded to the controller',
     );
     if (code === null) {
-      answered(null);
+      onResponse(null);
       return;
     }
-    refusal(row, message, response, code).then(answered, failed);
+    errorOf(row, message, response, code).then(onResponse, failed);
   }
 
   #decoded(row: ApiRow, response: MessageCodec, version: number, body: Uint8Array): object | null {
@@ -238,7 +238,7 @@ export class ToController {
  * The error code that Apache Kafka sends to clients whose forwarded request failed. Null: no answer, the connection is
  * closed.
  */
-function refusalCode(
+function rejectionCode(
   outcome: Exclude<ChannelOutcome, { kind: 'answered' }> | { readonly kind: 'failed'; readonly errorCode: number },
 ): number | null {
   switch (outcome.kind) {
@@ -256,7 +256,7 @@ function refusalCode(
   }
 }
 
-async function refusal(
+async function errorOf(
   row: ApiRow,
   { version, body }: ForwardMessage,
   response: MessageCodec,
@@ -266,8 +266,8 @@ async function refusal(
   return nullWhereBroken(() => {
     const writer = new Writer();
     const request = requests.decode(new Reader(body), version) as never;
-    const answer = call === null ? { errorCode: code } : call.refuse(request, code, null, version);
-    encodeAnswer(response, writer, answer, version);
+    const result = call === null ? { errorCode: code } : call.refuse(request, code, null, version);
+    encodeResponse(response, writer, result, version);
     return writer.toBytes();
   });
 }

@@ -1,6 +1,6 @@
 import { addressText } from '../../base/host-address.ts';
 import { joinedBytes } from '../../base/joined-bytes.ts';
-import type { AnswerServices } from '../../broker/answer.ts';
+import type { ResponseServices } from '../../broker/answer.ts';
 import type { ApiHandler, ListenerContext } from '../../broker/api.ts';
 import { type ExchangePort, type Peer, Request, readClientId, readRequestHeader } from '../../broker/request.ts';
 import type { Controller } from '../../controller/controller.ts';
@@ -25,11 +25,11 @@ import { principalFrom } from '../channel/envelope.ts';
 export function envelopeHandler(
   api: ApiRow,
   {
-    answers,
+    responses,
     handlerOf,
     services: { controller },
   }: Pick<ListenerContext<{ readonly controller: Pick<Controller, 'isActive'> }>, 'handlerOf' | 'services'> & {
-    readonly answers: Pick<AnswerServices, 'fail'>;
+    readonly responses: Pick<ResponseServices, 'fail'>;
   },
 ): ApiHandler {
   return {
@@ -38,8 +38,8 @@ export function envelopeHandler(
     start(envelope) {
       const mayForward = envelope.access.allows('ClusterAction', 'Cluster', clusterName);
       const opened = mayForward ? open(envelope, handlerOf) : errorCode.CLUSTER_AUTHORIZATION_FAILED;
-      if (typeof opened === 'number') answer(envelope, opened, null);
-      else serve(envelope, opened, controller, answers.fail);
+      if (typeof opened === 'number') respond(envelope, opened, null);
+      else serve(envelope, opened, controller, responses.fail);
       return true;
     },
   };
@@ -94,25 +94,25 @@ function serve(
     try {
       row.start(request, start);
     } catch (error) {
-      if (error instanceof ProtocolError) answer(envelope, errorCode.INVALID_REQUEST, null);
+      if (error instanceof ProtocolError) respond(envelope, errorCode.INVALID_REQUEST, null);
       else fail(envelope, error);
     }
   };
-  const answered = async (reply: Uint8Array): Promise<void> => {
+  const onResponse = async (reply: Uint8Array): Promise<void> => {
     // The answer may be about very many partitions, so it is read only if need be.
     const isMisdirected = !controller.isActive && saysNotController(await row.api.loadResponse(), request, reply);
-    answer(envelope, isMisdirected ? errorCode.NOT_CONTROLLER : errorCode.NONE, isMisdirected ? null : reply);
+    respond(envelope, isMisdirected ? errorCode.NOT_CONTROLLER : errorCode.NONE, isMisdirected ? null : reply);
   };
-  exchange.answered = (reply) => {
-    answered(reply).catch((error: unknown) => fail(envelope, error));
+  exchange.onResponse = (reply) => {
+    onResponse(reply).catch((error: unknown) => fail(envelope, error));
   };
   // The connection is the broker's and carries other clients' requests, so it stays open.
-  exchange.aborted = () => answer(envelope, errorCode.INVALID_REQUEST, null);
+  exchange.aborted = () => respond(envelope, errorCode.INVALID_REQUEST, null);
   start();
 }
 
-function answer(envelope: Request, code: number, responseData: Uint8Array | null): void {
-  envelope.answerEncoded((writer) => {
+function respond(envelope: Request, code: number, responseData: Uint8Array | null): void {
+  envelope.respondEncoded((writer) => {
     encodeEnvelopeResponse(writer, { errorCode: code, responseData }, envelope.version);
   });
 }
@@ -136,7 +136,7 @@ class InnerExchange implements ExchangePort {
   readonly isForwarded = true;
   private readonly outer: ExchangePort;
   /** Gets the reply, beginning with its header. */
-  answered: (reply: Uint8Array) => void = () => {};
+  onResponse: (reply: Uint8Array) => void = () => {};
   /** The request is invalid, or cannot be answered. */
   aborted: () => void = () => {};
 
@@ -151,9 +151,9 @@ class InnerExchange implements ExchangePort {
     return this.outer.isGone;
   }
 
-  answer(parts: readonly Uint8Array[]): void {
+  respond(parts: readonly Uint8Array[]): void {
     const whole = joinedBytes(parts);
-    this.answered(whole.subarray(sizeBytes));
+    this.onResponse(whole.subarray(sizeBytes));
   }
 
   abort(): void {

@@ -57,7 +57,7 @@ export class ControllerListener {
         perIpOverrides: maxConnectionsPerIpOverrides,
         ceiling: controllerListenerLimits.connections,
         keptForBrokers: 0,
-        mostWaiting: controllerListenerLimits.connections,
+        maxWaiting: controllerListenerLimits.connections,
       })),
       pulse: new Pulse(Pulse.allocate(1), 0),
       requestsAtOnce: values.number('queued.max.requests'),

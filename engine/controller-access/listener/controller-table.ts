@@ -19,8 +19,8 @@ import {
 } from '../../broker/handlers/50-describe-user-scram-credentials.ts';
 import { type ControllerView, handleDescribeControllers } from '../../broker/handlers/60-describe-cluster.ts';
 import { handleDescribeDelegationToken } from '../../broker/handlers/delegation-tokens.ts';
-import type { LogInServices } from '../../broker/log-in.ts';
-import { LongAnswers } from '../../broker/long-answers.ts';
+import type { AuthenticationServices } from '../../broker/log-in.ts';
+import { LongResponses } from '../../broker/long-answers.ts';
 import type { Request } from '../../broker/request.ts';
 import { decidedApis } from '../../controller/api-calls.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
@@ -40,13 +40,13 @@ import { changeVotersApi } from '../../quorum/network/voter-changes.ts';
 import { inHandler, needs, nothing } from '../../security/checks/authorisation.ts';
 import { alterCluster, clusterAction, mayDescribeAcls } from '../../security/checks/cluster.ts';
 import { mayDescribeTokens } from '../../security/checks/tokens.ts';
-import { quorumOperation, quorumRefusal } from '../channel/quorum-permission.ts';
+import { quorumError, quorumOperation } from '../channel/quorum-permission.ts';
 import { envelopeHandler } from './58-envelope.ts';
 import { type ControllerServices, clusterOf, committedConfigSources } from './controller-services.ts';
 import { refusedNodes } from './refused-nodes.ts';
 
 /** For the APIs that the controller checks and decides. */
-const toController = forwarded<ControllerServices>((request, answered, { services }) => {
+const toController = forwarded<ControllerServices>((request, onResponse, { services }) => {
   const { api, peer, clientId, identity, exchange } = request;
   const from = {
     identity,
@@ -56,12 +56,12 @@ const toController = forwarded<ControllerServices>((request, answered, { service
     isForwarded: exchange.isForwarded === true,
   };
   if (api.key === apiKey.BrokerHeartbeat) peer.onClose ??= () => services.controller.connectionLost(peer);
-  services.controller.handle(api.key, request.version, bodyOf(request), from, answered);
+  services.controller.handle(api.key, request.version, bodyOf(request), from, onResponse);
 });
 
-const logIns = (services: ControllerServices): LogInServices => services.logIns;
+const logins = (services: ControllerServices): AuthenticationServices => services.logins;
 
-type QuorumAnswer = (
+type QuorumResponse = (
   services: ControllerServices,
   key: number,
   version: number,
@@ -69,17 +69,17 @@ type QuorumAnswer = (
 ) => Promise<Uint8Array | null>;
 
 /** An API that the quorum answers directly from the request's bytes. */
-function ofQuorum(key: number, answerOf: QuorumAnswer): Api<ControllerServices> {
-  const handler = forwarded<ControllerServices>((request, answered, { services, answers }) => {
+function ofQuorum(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
+  const handler = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
     const { version, access } = request;
-    const answer = quorumRefusal(access, key, version) ?? answerOf(services, key, version, bodyOf(request).slice());
-    answer.then(answered, (error: unknown) => answers.fail(request, error));
+    const response = quorumError(access, key, version) ?? responseOf(services, key, version, bodyOf(request).slice());
+    response.then(onResponse, (error: unknown) => responses.fail(request, error));
   });
-  return { key, authorise: inHandler(needs(quorumOperation(key), 'Cluster')), handler };
+  return { key, authorize: inHandler(needs(quorumOperation(key), 'Cluster')), handler };
 }
 
 /** Changes the voters of the metadata quorum. */
-const changeVoters: QuorumAnswer = ({ quorum }, key, version, body) =>
+const changeVoters: QuorumResponse = ({ quorum }, key, version, body) =>
   changeVotersApi(quorum.voterChanges, key, version, body);
 
 /**
@@ -87,49 +87,49 @@ const changeVoters: QuorumAnswer = ({ quorum }, key, version, body) =>
  * served nor named by ApiVersions.
  */
 export const controllerApis: readonly Api<ControllerServices>[] = [
-  ...decidedApis.map(({ key, authorise }) => ({
+  ...decidedApis.map(({ key, authorize }) => ({
     key,
-    authorise: inHandler(...authorise.needs),
+    authorize: inHandler(...authorize.needs),
     handler: toController,
   })),
-  { key: apiKey.Fetch, authorise: clusterAction, handler: decoded(fromReplica(serveFetch)) },
-  { key: apiKey.SaslHandshake, authorise: nothing, handler: decoded(withServices(logIns, handleSaslHandshake)) },
-  { key: apiKey.ApiVersions, authorise: nothing, handler: apiVersions(clusterOf) },
+  { key: apiKey.Fetch, authorize: clusterAction, handler: decoded(fromReplica(serveFetch)) },
+  { key: apiKey.SaslHandshake, authorize: nothing, handler: decoded(withServices(logins, handleSaslHandshake)) },
+  { key: apiKey.ApiVersions, authorize: nothing, handler: apiVersions(clusterOf) },
   {
     key: apiKey.DescribeConfigs,
-    authorise: mayDescribeConfigs,
+    authorize: mayDescribeConfigs,
     handler: decoded(withServices(committedConfigSources, handleDescribeConfigs)),
   },
   {
     key: apiKey.DescribeAcls,
-    authorise: mayDescribeAcls,
+    authorize: mayDescribeAcls,
     handler: decoded(handleDescribeAcls('controller')),
   },
-  { key: apiKey.SaslAuthenticate, authorise: nothing, handler: decoded(withServices(logIns, handleSaslAuthenticate)) },
+  { key: apiKey.SaslAuthenticate, authorize: nothing, handler: decoded(withServices(logins, handleSaslAuthenticate)) },
   {
     key: apiKey.DescribeDelegationToken,
-    authorise: mayDescribeTokens,
+    authorize: mayDescribeTokens,
     handler: decoded(withServices(({ tokens }) => tokens, handleDescribeDelegationToken)),
   },
   {
     key: apiKey.DescribeUserScramCredentials,
-    authorise: mayDescribeScramCredentials,
+    authorize: mayDescribeScramCredentials,
     handler: decoded(withServices(({ tokens }) => tokens.credentials, handleDescribeUserScramCredentials)),
   },
-  { key: apiKey.Vote, authorise: clusterAction, handler: decoded(fromReplica(serveVote)) },
-  { key: apiKey.BeginQuorumEpoch, authorise: clusterAction, handler: decoded(fromReplica(serveBeginEpoch)) },
-  { key: apiKey.EndQuorumEpoch, authorise: clusterAction, handler: decoded(fromReplica(serveEndEpoch)) },
+  { key: apiKey.Vote, authorize: clusterAction, handler: decoded(fromReplica(serveVote)) },
+  { key: apiKey.BeginQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveBeginEpoch)) },
+  { key: apiKey.EndQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveEndEpoch)) },
   ofQuorum(apiKey.DescribeQuorum, ({ log }, _key, version, body) => describeQuorumApi(log, version, body)),
-  { key: apiKey.Envelope, authorise: inHandler(needs('ClusterAction', 'Cluster')), handler: envelopeHandler },
-  { key: apiKey.FetchSnapshot, authorise: clusterAction, handler: decoded(fromReplica(serveFetchSnapshot)) },
+  { key: apiKey.Envelope, authorize: inHandler(needs('ClusterAction', 'Cluster')), handler: envelopeHandler },
+  { key: apiKey.FetchSnapshot, authorize: clusterAction, handler: decoded(fromReplica(serveFetchSnapshot)) },
   {
     key: apiKey.DescribeCluster,
-    authorise: alterCluster,
+    authorize: alterCluster,
     handler: decoded(withServices(controllerView, handleDescribeControllers)),
   },
   ofQuorum(apiKey.AddRaftVoter, changeVoters),
   ofQuorum(apiKey.RemoveRaftVoter, changeVoters),
-  { key: apiKey.UpdateRaftVoter, authorise: clusterAction, handler: decoded(fromReplica(serveUpdateVoter)) },
+  { key: apiKey.UpdateRaftVoter, authorize: clusterAction, handler: decoded(fromReplica(serveUpdateVoter)) },
 ];
 
 export function controllerHandlers(services: ControllerServices, metrics: Metrics, clock: Clock): ApiHandler[] {
@@ -143,7 +143,7 @@ export function controllerHandlers(services: ControllerServices, metrics: Metric
         request.exchange.abort('a request failed unexpectedly');
       },
       responds: ({ api }, part) => metrics.countErrorsIn(api.key, part),
-      longAnswers: new LongAnswers(clock),
+      longResponses: new LongResponses(clock),
     },
     { topicName: (id) => services.image.committed.topics.get(id)?.name, refused: refusedNodes(services.logger) },
   );

@@ -4,7 +4,7 @@ import { apiKey } from '../../protocol/generated/api-rows.js';
 import { principalText } from '../../security/principal.ts';
 
 /** Further principals are not named in the log. */
-const mostNamed = 100;
+const maxNamed = 100;
 
 /**
  * Names nodes that may not take part in the quorum, each once. Until a controller has read the rules, it lets only super
@@ -15,7 +15,7 @@ export function refusedNodes(logger: Logger): (request: Request) => void {
   return ({ api, identity }) => {
     if (api.key !== apiKey.Vote && api.key !== apiKey.Fetch) return;
     const principal = principalText(identity.principal);
-    if (named.has(principal) || named.size >= mostNamed) return;
+    if (named.has(principal) || named.size >= maxNamed) return;
     named.add(principal);
     const { host } = identity;
     logger.warn({ principal, host, request: api.name }, `a node is refused: super.users does not name ${principal}`);

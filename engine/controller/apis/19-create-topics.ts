@@ -11,7 +11,7 @@ import type { Init } from '../../protocol/types.ts';
 import { randomUuid } from '../../protocol/uuid.ts';
 import { type ApiError, apiError, isError } from '../api-error.ts';
 import { changeConfigs } from '../config-changes.ts';
-import { answer, brokerLayers, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { brokerLayers, type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { placeForTopic, preferredLeaderProblem } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
@@ -35,7 +35,7 @@ export function createTopics(context: DecisionContext, request: CreateTopicsRequ
     else if (name === metadataTopic) refused.push(failure(name, prohibited));
   }
   const excess = requestedPartitions(context, topics) > controllerLimits.recordsPerRequest ? tooManyPartitions : null;
-  if (excess !== null) return answer(response([...topics.map(({ name }) => failure(name, excess)), ...refused]));
+  if (excess !== null) return respond(response([...topics.map(({ name }) => failure(name, excess)), ...refused]));
 
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
@@ -49,7 +49,7 @@ export function createTopics(context: DecisionContext, request: CreateTopicsRequ
     results.push(made.result);
   }
   if (records.length > controllerLimits.recordsPerRequest) {
-    return answer(response([...topics.map(({ name }) => failure(name, tooManyRecords)), ...refused]));
+    return respond(response([...topics.map(({ name }) => failure(name, tooManyRecords)), ...refused]));
   }
   return decide(request.validateOnly ? [] : records, response([...results, ...refused]));
 }

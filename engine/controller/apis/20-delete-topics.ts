@@ -7,7 +7,7 @@ import type { DeletableTopicResult, DeleteTopicsResponse } from '../../protocol/
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { deletionProblem } from '../remote-metadata-guard.ts';
 import { tooManyMutations } from './19-create-topics.ts';
 
@@ -29,7 +29,7 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
       : request.topicNames.map(byName);
   if (!context.settings.deleteTopicEnable) {
     const code = context.version < 3 ? errorCode.INVALID_REQUEST : errorCode.TOPIC_DELETION_DISABLED;
-    return answer(response(wanted.map((item) => result(item, apiError(code, 'Topic deletion is disabled.')))));
+    return respond(response(wanted.map((item) => result(item, apiError(code, 'Topic deletion is disabled.')))));
   }
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
@@ -87,12 +87,12 @@ function keyOf({ name, topicId }: Wanted): string {
   return name === null ? topicId : `=${name}`;
 }
 
-const refusal = (message: string): ApiError => apiError(errorCode.INVALID_REQUEST, message);
-const neither = refusal('Neither topic name nor id were specified.');
-const both = refusal('You may not specify both topic name and topic id.');
-const repeatedId = refusal('Duplicate topic id.');
-const repeatedName = refusal('Duplicate topic name.');
-const suppliedById = refusal('The provided topic name maps to an ID that was already supplied.');
+const errorOf = (message: string): ApiError => apiError(errorCode.INVALID_REQUEST, message);
+const neither = errorOf('Neither topic name nor id were specified.');
+const both = errorOf('You may not specify both topic name and topic id.');
+const repeatedId = errorOf('Duplicate topic id.');
+const repeatedName = errorOf('Duplicate topic name.');
+const suppliedById = errorOf('The provided topic name maps to an ID that was already supplied.');
 const unknownId = apiError(errorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.');
 const unknownName = apiError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.');
 

@@ -12,7 +12,7 @@ import { aclResource, clusterName } from '../../security/acl-codes.ts';
 import { isNetworkText, parseNetwork } from '../../security/network.ts';
 import { ruleProblem } from '../../security/rule-filter.ts';
 import { type ApiError, apiError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 import { tooManyRecords } from './19-create-topics.ts';
 
@@ -27,20 +27,20 @@ const networksSince = 32;
 export function createAcls(context: DecisionContext, request: CreateAclsRequest): Decision<Response> {
   const { image, random, settings } = context;
   if (!settings.hasAuthorizer)
-    return answer(refuseCreateAcls(request, noAuthorizer.errorCode, noAuthorizer.errorMessage));
+    return respond(refuseCreateAcls(request, noAuthorizer.errorCode, noAuthorizer.errorMessage));
   const records: MetadataRecord[] = [];
   const made = new Set<string>();
   const results = request.creations.map((creation): ApiError => {
     const rule = ruleOf(creation);
-    const refusal = refusalOf(rule, image.featureLevel(metadataVersionFeature));
-    if (refusal !== null) return refusal;
+    const error = errorOf(rule, image.featureLevel(metadataVersionFeature));
+    if (error !== null) return error;
     const content = contentOf(rule);
     if (!made.has(content) && image.ruleId(content) === undefined) records.push(ruleRecord(randomUuid(random), rule));
     made.add(content);
     return noError;
   });
   if (records.length > controllerLimits.recordsPerRequest) {
-    return answer(refuseCreateAcls(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
+    return respond(refuseCreateAcls(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
   }
   return { records, atomic: true, response: { throttleTimeMs: 0, results } };
 }
@@ -50,7 +50,7 @@ function ruleOf({ resourcePatternType: patternType, ...creation }: AclCreation):
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-function refusalOf(rule: RuleContent, metadataVersion: number): ApiError | null {
+function errorOf(rule: RuleContent, metadataVersion: number): ApiError | null {
   if (rule.resourceType === aclResource.Cluster && rule.resourceName !== clusterName) {
     return apiError(errorCode.INVALID_REQUEST, `The only valid name for the CLUSTER resource is ${clusterName}`);
   }

@@ -9,7 +9,7 @@ import type { DeleteAclsFilterResult, DeleteAclsResponse } from '../../protocol/
 import type { Init } from '../../protocol/types.ts';
 import { isKnownFilter, matches, onlyMatch, type RuleFilter } from '../../security/rule-filter.ts';
 import { apiError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 import { tooManyRecords } from './19-create-topics.ts';
 import { noAuthorizer } from './30-create-acls.ts';
@@ -20,7 +20,7 @@ type Response = Init<DeleteAclsResponse>;
 export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest): Decision<Response> {
   const { image, settings } = context;
   if (!settings.hasAuthorizer)
-    return answer(refuseDeleteAcls(request, noAuthorizer.errorCode, noAuthorizer.errorMessage));
+    return respond(refuseDeleteAcls(request, noAuthorizer.errorCode, noAuthorizer.errorMessage));
   const removed = new Set<Uuid>();
   const filterResults = request.filters.map((filter): Init<DeleteAclsFilterResult> => {
     if (!isKnownFilter(filter)) return { ...apiError(errorCode.INVALID_REQUEST, 'Unknown filter.'), matchingAcls: [] };
@@ -34,7 +34,7 @@ export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest)
     return { errorCode: 0, errorMessage: null, matchingAcls };
   });
   if (removed.size > controllerLimits.recordsPerRequest) {
-    return answer(refuseDeleteAcls(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
+    return respond(refuseDeleteAcls(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
   }
   const records = Array.from(removed, (id) => ({
     apiKey: recordKey.removeAccessControlEntry,

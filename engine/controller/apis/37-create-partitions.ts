@@ -15,7 +15,7 @@ import type {
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { placeForTopic, preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
@@ -40,7 +40,7 @@ export function createPartitions(context: DecisionContext, request: CreatePartit
   for (const topic of topics) {
     const added = addPartitions(context, topic, controllerLimits.recordsPerRequest - records.length);
     if (added === tooManyRecords) {
-      return answer(response([...results, ...topics.map(({ name }) => result(name, tooManyRecords))]));
+      return respond(response([...results, ...topics.map(({ name }) => result(name, tooManyRecords))]));
     }
     if (isError(added)) {
       accepted.push(result(topic.name, added));

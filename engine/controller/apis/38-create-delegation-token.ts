@@ -5,8 +5,8 @@ import type { CreateDelegationTokenResponse } from '../../protocol/generated/cre
 import type { Init } from '../../protocol/types.ts';
 import { randomUuid } from '../../protocol/uuid.ts';
 import { principalText } from '../../security/principal.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
-import { tokenRefusal } from '../delegation-tokens.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
+import { tokenError } from '../delegation-tokens.ts';
 
 type Response = Init<CreateDelegationTokenResponse>;
 
@@ -25,9 +25,9 @@ export function createDelegationToken(
       ? { tokenRequesterPrincipalType: requester.type, tokenRequesterPrincipalName: requester.name }
       : {}),
   };
-  const refuse = (code: number): Decision<Response> => answer({ ...refusedToken, ...named, errorCode: code });
-  const refusal = tokenRefusal(context);
-  if (refusal !== null || tokens === undefined) return refuse(refusal ?? errorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+  const refuse = (code: number): Decision<Response> => respond({ ...refusedToken, ...named, errorCode: code });
+  const code = tokenError(context);
+  if (code !== null || tokens === undefined) return refuse(code ?? errorCode.DELEGATION_TOKEN_AUTH_DISABLED);
   if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
     return refuse(errorCode.INVALID_PRINCIPAL_TYPE);
   }

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { RenewDelegationTokenRequest } from '../../protocol/generated/renew-delegation-token-request.js';
 import type { RenewDelegationTokenResponse } from '../../protocol/generated/renew-delegation-token-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { heldToken, tokenWithExpiry } from '../delegation-tokens.ts';
 
 /** RenewDelegationToken (KIP-48): extends the life of a token, up to its longest life. */
@@ -11,7 +11,7 @@ export function renewDelegationToken(
   { hmac, renewPeriodMs }: RenewDelegationTokenRequest,
 ): Decision<Init<RenewDelegationTokenResponse>> {
   const held = heldToken(context, hmac);
-  if (typeof held === 'number') return answer({ errorCode: held, expiryTimestampMs: -1n });
+  if (typeof held === 'number') return respond({ errorCode: held, expiryTimestampMs: -1n });
   const { token, tokens } = held;
   const periodMs = renewPeriodMs > 0n ? Math.min(tokens.expiryMs, Number(renewPeriodMs)) : tokens.expiryMs;
   const expiryMs = Math.min(Number(token.maxTimestamp), context.wallMs + periodMs);

@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ExpireDelegationTokenRequest } from '../../protocol/generated/expire-delegation-token-request.js';
 import type { ExpireDelegationTokenResponse } from '../../protocol/generated/expire-delegation-token-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { heldToken, tokenWithExpiry } from '../delegation-tokens.ts';
 
 /** ExpireDelegationToken (KIP-48): ends a token after the given time, or at once if that is negative. */
@@ -12,7 +12,7 @@ export function expireDelegationToken(
   { hmac, expiryTimePeriodMs }: ExpireDelegationTokenRequest,
 ): Decision<Init<ExpireDelegationTokenResponse>> {
   const held = heldToken(context, hmac);
-  if (typeof held === 'number') return answer({ errorCode: held, expiryTimestampMs: -1n });
+  if (typeof held === 'number') return respond({ errorCode: held, expiryTimestampMs: -1n });
   const { token } = held;
   if (expiryTimePeriodMs < 0n) {
     const gone = { apiKey: recordKey.removeDelegationToken, version: 0, message: { tokenId: token.tokenId } };

@@ -9,7 +9,7 @@ import type {
 } from '../../protocol/generated/elect-leaders-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 import type { Election } from '../partition-change.ts';
 import { PartitionChanger } from '../partition-changer.ts';
@@ -25,7 +25,7 @@ const electionTypes: readonly (Election | undefined)[] = ['preferred', 'unclean'
 export function electLeaders(context: DecisionContext, request: ElectLeadersRequest): Decision<Response> {
   const election = electionTypes[request.electionType];
   if (election === undefined)
-    return answer(refuseElectLeaders(request, errorCode.INVALID_REQUEST, null, context.version));
+    return respond(refuseElectLeaders(request, errorCode.INVALID_REQUEST, null, context.version));
   const elector = new Elector(context, election);
   const replicaElectionResults = request.topicPartitions === null ? electAll(context, elector) : [];
   for (const { topic, partitions } of request.topicPartitions ?? []) {
@@ -34,7 +34,7 @@ export function electLeaders(context: DecisionContext, request: ElectLeadersRequ
   }
   const { records } = elector.changer;
   if (records.length > controllerLimits.recordsPerRequest) {
-    return answer(refuseElectLeaders(request, errorCode.POLICY_VIOLATION, null, context.version));
+    return respond(refuseElectLeaders(request, errorCode.POLICY_VIOLATION, null, context.version));
   }
   const response = { throttleTimeMs: 0, errorCode: 0, replicaElectionResults };
   return { records, atomic: false, response };

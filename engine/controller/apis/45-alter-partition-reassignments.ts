@@ -8,7 +8,7 @@ import type {
 import type { AlterPartitionReassignmentsResponse } from '../../protocol/generated/alter-partition-reassignments-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import type { PartitionTarget } from '../partition-change.ts';
@@ -37,7 +37,7 @@ export function alterPartitionReassignments(
   }));
   const { records } = changer;
   if (records.length > controllerLimits.recordsPerRequest) {
-    return answer(refuseReassignments(request, errorCode.POLICY_VIOLATION));
+    return respond(refuseReassignments(request, errorCode.POLICY_VIOLATION));
   }
   return { records, atomic: true, response: response(request, noError, responses) };
 }

@@ -6,7 +6,7 @@ import type {
   OngoingTopicReassignment,
 } from '../../protocol/generated/list-partition-reassignments-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { isReassigning } from '../reassignment.ts';
 
 type Response = Init<ListPartitionReassignmentsResponse>;
@@ -32,7 +32,7 @@ export function listPartitionReassignments(
     const topic = context.image.topicByName(name);
     if (topic !== undefined) add(topic, partitionIndexes);
   }
-  return answer({ throttleTimeMs: 0, errorCode: 0, errorMessage: null, topics: ongoing });
+  return respond({ throttleTimeMs: 0, errorCode: 0, errorMessage: null, topics: ongoing });
 }
 
 function reassignmentsOf(

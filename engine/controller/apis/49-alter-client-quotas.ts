@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { isHost, keysOfEntity, quotaEntity, quotaProblem } from '../../security/quota-keys.ts';
 import { type ApiError, apiError, noError } from '../api-error.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 import { tooManyRecords } from './19-create-topics.ts';
 
@@ -24,7 +24,7 @@ export function alterClientQuotas(context: DecisionContext, request: AlterClient
     return { ...noError, entity: entry.entity };
   });
   if (records.length > controllerLimits.recordsPerRequest) {
-    return answer(refuseClientQuotas(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
+    return respond(refuseClientQuotas(request, tooManyRecords.errorCode, tooManyRecords.errorMessage));
   }
   return { records: request.validateOnly ? [] : records, atomic: true, response: { throttleTimeMs: 0, entries } };
 }

@@ -27,7 +27,7 @@ export function alterUserScramCredentials(
   const results: { user: string; errorCode: number; errorMessage: string | null }[] = [];
   const byUser = Map.groupBy([...deletions, ...upsertions], ({ name }) => name);
   for (const [user, changes] of byUser) {
-    const error = refusal(context, changes);
+    const error = errorOf(context, changes);
     results.push({ user, ...error });
     if (error !== noError) continue;
     records.push(recordOf(context, changes[0]!));
@@ -37,7 +37,7 @@ export function alterUserScramCredentials(
 
 type Change = ScramCredentialDeletion | ScramCredentialUpsertion;
 
-function refusal({ image }: DecisionContext, changes: readonly Change[]): ApiError {
+function errorOf({ image }: DecisionContext, changes: readonly Change[]): ApiError {
   const [change] = changes;
   if (changes.length > 1) {
     return apiError(errorCode.DUPLICATE_RESOURCE, 'A user credential cannot be altered twice in the same request');
@@ -57,10 +57,10 @@ function refusal({ image }: DecisionContext, changes: readonly Change[]): ApiErr
   const keys = change.restoredKeys;
   if (keys === null) return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'The restored keys cannot be read');
   const { iterations } = keys ?? change;
-  if (iterations < scramIterations.least) {
+  if (iterations < scramIterations.min) {
     return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'Too few iterations');
   }
-  if (iterations > scramIterations.most) {
+  if (iterations > scramIterations.max) {
     return apiError(errorCode.UNACCEPTABLE_CREDENTIAL, 'Too many iterations');
   }
   const { digestBytes } = scramMechanisms.find(({ number }) => number === change.mechanism)!;

@@ -7,7 +7,7 @@ import type {
   PartitionData as PartitionResult,
 } from '../../protocol/generated/alter-partition-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, currentBroker, type Decision, type DecisionContext } from '../decision.ts';
+import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
 import { directoryOf } from '../partition-change.ts';
 import { electionOf, PartitionChanger } from '../partition-changer.ts';
 import { hasOnlineDirectory, isActive } from '../placement.ts';
@@ -20,7 +20,7 @@ type Response = Init<AlterPartitionResponse>;
  */
 export function alterPartition(context: DecisionContext, request: AlterPartitionRequest): Decision<Response> {
   if (currentBroker(context, request) === undefined) {
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.STALE_BROKER_EPOCH, topics: [] });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.STALE_BROKER_EPOCH, topics: [] });
   }
   const changer = new PartitionChanger(context);
   const topics = request.topics.map(({ topicId, partitions }) => ({

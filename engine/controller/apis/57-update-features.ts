@@ -3,7 +3,7 @@ import type { FeatureUpdateKey, UpdateFeaturesRequest } from '../../protocol/gen
 import type { UpdateFeaturesResponse } from '../../protocol/generated/update-features-response.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { kraftFeature, updateFeature, upgradeType } from '../feature-levels.ts';
 
 type Response = Init<UpdateFeaturesResponse>;
@@ -23,7 +23,7 @@ export function updateFeatures(context: DecisionContext, request: UpdateFeatures
     const made = updateFeature(context, name, update.maxVersionLevel, type, proposed);
     if (typeof made === 'string') {
       const errorMessage = `The update failed for all features since the following feature had an error: ${made}`;
-      return answer({ throttleTimeMs: 0, errorCode: errorCode.INVALID_UPDATE_VERSION, errorMessage, results: [] });
+      return respond({ throttleTimeMs: 0, errorCode: errorCode.INVALID_UPDATE_VERSION, errorMessage, results: [] });
     }
     for (const record of made) records.push(record);
   }

@@ -13,7 +13,7 @@ import type { BrokerRegistrationResponse } from '../../protocol/generated/broker
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { isReservedDirectoryId } from '../../protocol/uuid.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { brokerLeaves, brokerWasUnclean } from '../leadership.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
@@ -21,12 +21,12 @@ type Response = Init<BrokerRegistrationResponse>;
 
 /** BrokerRegistration (KIP-631). The broker's epoch is the offset of the decision's first record. */
 export function registerBroker(context: DecisionContext, request: BrokerRegistrationRequest): Decision<Response> {
-  const refusal = registrationError(context, request);
+  const code = registrationError(context, request);
   const { brokerId, incarnationId } = request;
   const existing = context.image.broker(brokerId);
-  if (refusal !== 0) {
-    const refused = answer({ throttleTimeMs: 0, errorCode: refusal, brokerEpoch: -1n });
-    if (refusal !== errorCode.DUPLICATE_BROKER_REGISTRATION || existing === undefined) return refused;
+  if (code !== 0) {
+    const refused = respond({ throttleTimeMs: 0, errorCode: code, brokerEpoch: -1n });
+    if (code !== errorCode.DUPLICATE_BROKER_REGISTRATION || existing === undefined) return refused;
     return { ...refused, duplicateOf: existing };
   }
   if (existing?.incarnationId === incarnationId) {

@@ -9,7 +9,7 @@ import { maxWatchedHosts } from '../../protocol/silent-hosts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker } from '../broker-lifecycle.ts';
 import type { BrokerContact } from '../broker-sessions.ts';
-import { answer, currentBroker, type Decision, type DecisionContext } from '../decision.ts';
+import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
 import { brokerLeaves, directoriesLeave, hasLeaderships } from '../leadership.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
@@ -22,7 +22,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
   const { silentHosts = [] } = request;
   if (broker === undefined || silentHosts === null || silentHosts.length > maxWatchedHosts) {
     const code = broker === undefined ? errorCode.STALE_BROKER_EPOCH : errorCode.INVALID_REQUEST;
-    return answer({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
+    return respond({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
   }
   const caughtUp = request.currentMetadataOffset >= BigInt(broker.epoch);
   const mode = nextMode(context, broker, request, caughtUp);

@@ -3,7 +3,7 @@ import type { UnregisterBrokerRequest } from '../../protocol/generated/unregiste
 import type { UnregisterBrokerResponse } from '../../protocol/generated/unregister-broker-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { unregisterBroker } from '../broker-lifecycle.ts';
-import { answer, type Decision, type DecisionContext } from '../decision.ts';
+import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
 type Response = Init<UnregisterBrokerResponse>;
@@ -18,7 +18,7 @@ export function decideUnregisterBroker(
   const broker = context.image.broker(brokerId);
   if (broker === undefined) {
     const errorMessage = `Broker ID ${brokerId} is not currently registered`;
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.BROKER_ID_NOT_REGISTERED, errorMessage });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.BROKER_ID_NOT_REGISTERED, errorMessage });
   }
   const changer = new PartitionChanger(context);
   unregisterBroker(changer, broker);

@@ -4,22 +4,22 @@ import type { AllocateProducerIdsRequest } from '../../protocol/generated/alloca
 import type { AllocateProducerIdsResponse } from '../../protocol/generated/allocate-producer-ids-response.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
-import { answer, currentBroker, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { currentBroker, type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 
 type Response = Init<AllocateProducerIdsResponse>;
 
-const mostProducerId = 2n ** 63n - 1n;
+const maxProducerId = 2n ** 63n - 1n;
 
 /** AllocateProducerIds (KIP-730): gives a block of ids to one broker. No id is given out twice. */
 export function allocateProducerIds(context: DecisionContext, request: AllocateProducerIdsRequest): Decision<Response> {
   const { brokerId, brokerEpoch } = request;
   const refuse = (code: number) =>
-    answer({ throttleTimeMs: 0, errorCode: code, producerIdStart: 0n, producerIdLen: 0 });
+    respond({ throttleTimeMs: 0, errorCode: code, producerIdStart: 0n, producerIdLen: 0 });
   if (currentBroker(context, request) === undefined) return refuse(errorCode.STALE_BROKER_EPOCH);
   const start = context.image.producerIds()?.nextProducerId ?? 0n;
   const length = controllerLimits.producerIdBlock;
-  if (start > mostProducerId - BigInt(length)) return refuse(errorCode.UNKNOWN_SERVER_ERROR);
+  if (start > maxProducerId - BigInt(length)) return refuse(errorCode.UNKNOWN_SERVER_ERROR);
   const record: MetadataRecord = {
     apiKey: recordKey.producerIds,
     version: 0,

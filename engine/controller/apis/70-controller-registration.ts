@@ -6,7 +6,7 @@ import type { ControllerRegistrationRequest } from '../../protocol/generated/con
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 
 type Response = Init<ControllerRegistrationResponse>;
 
@@ -17,7 +17,7 @@ export function registerController(
 ): Decision<Response> {
   if (!hasControllerRegistration(context.image.featureLevel(metadataVersionFeature))) {
     const errorMessage = 'The current MetadataVersion is too old to support controller registrations.';
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
   }
   const record: MetadataRecord = {
     apiKey: recordKey.registerController,

@@ -7,7 +7,7 @@ import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { AssignReplicasToDirsRequest } from '../../protocol/generated/assign-replicas-to-dirs-request.js';
 import type { AssignReplicasToDirsResponse } from '../../protocol/generated/assign-replicas-to-dirs-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, currentBroker, type Decision, type DecisionContext } from '../decision.ts';
+import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
 import { replicaLeaves } from '../leadership.ts';
 import { directoryOf } from '../partition-change.ts';
 import { PartitionChanger } from '../partition-changer.ts';
@@ -20,7 +20,7 @@ export function assignReplicasToDirs(
   context: DecisionContext,
   request: AssignReplicasToDirsRequest,
 ): Decision<Response> {
-  const refuse = (code: number) => answer({ throttleTimeMs: 0, errorCode: code, directories: [] });
+  const refuse = (code: number) => respond({ throttleTimeMs: 0, errorCode: code, directories: [] });
   if (!hasDirectoryAssignment(context.image.featureLevel(metadataVersionFeature))) {
     return refuse(errorCode.UNSUPPORTED_VERSION);
   }

@@ -5,7 +5,7 @@ import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { UnregisterControllerRequest } from '../../protocol/generated/unregister-controller-request.js';
 import type { UnregisterControllerResponse } from '../../protocol/generated/unregister-controller-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { answer, type Decision, type DecisionContext, decide } from '../decision.ts';
+import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 
 type Response = Init<UnregisterControllerResponse>;
 
@@ -19,15 +19,15 @@ export function unregisterController(
 ): Decision<Response> {
   if (controllerId === settings.nodeId) {
     const errorMessage = 'Controller cannot unregister itself while it is active.';
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.INVALID_REQUEST, errorMessage });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.INVALID_REQUEST, errorMessage });
   }
   if (!hasControllerUnregistration(image.featureLevel(metadataVersionFeature))) {
     const errorMessage = 'The current MetadataVersion is too old to support controller unregistration.';
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
   }
   if (![...image.controllers()].some(([id]) => id === controllerId)) {
     const errorMessage = `Controller ID ${controllerId} is not currently registered.`;
-    return answer({ throttleTimeMs: 0, errorCode: errorCode.CONTROLLER_ID_NOT_REGISTERED, errorMessage });
+    return respond({ throttleTimeMs: 0, errorCode: errorCode.CONTROLLER_ID_NOT_REGISTERED, errorMessage });
   }
   const record = { apiKey: recordKey.unregisterController, version: 0, message: { controllerId } };
   return decide([record], { throttleTimeMs: 0, errorCode: 0, errorMessage: '' });

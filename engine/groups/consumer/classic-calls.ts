@@ -13,7 +13,7 @@ import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, memberState, nameOf } from './member.ts';
 import { claimedMember } from './membership.ts';
 import { assignmentOf } from './partition-sets.ts';
-import { isRefusal } from './refusal.ts';
+import { isRejection } from './refusal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { cancelTimer, fenceTimer, keepSession } from './steps.ts';
 import { targetOf } from './targets.ts';
@@ -47,7 +47,7 @@ function classicMember(
   { memberId, groupInstanceId }: { readonly memberId: string; readonly groupInstanceId: string | null },
 ): ConsumerMember | number {
   const member = claimedMember(served, memberId, groupInstanceId);
-  if (isRefusal(member)) return member.errorCode;
+  if (isRejection(member)) return member.errorCode;
   return member.classic === null ? errorCode.UNKNOWN_MEMBER_ID : member;
 }
 
@@ -57,13 +57,13 @@ function classicMember(
  */
 function classicHeartbeat(context: GroupContext, served: ServedGroup, request: HeartbeatRequest, waiter: Waiter) {
   const member = classicMember(served, request);
-  const answer = (code: number): void => context.answer(waiter, 'heartbeat', { errorCode: code });
-  if (typeof member === 'number') return answer(member);
-  if (member.epoch !== request.generationId) return answer(errorCode.ILLEGAL_GENERATION);
+  const respond = (code: number): void => context.respond(waiter, 'heartbeat', { errorCode: code });
+  if (typeof member === 'number') return respond(member);
+  if (member.epoch !== request.generationId) return respond(errorCode.ILLEGAL_GENERATION);
   keepSession(context, served, member.id);
-  if (!mustJoin(served, member)) return answer(0);
+  if (!mustJoin(served, member)) return respond(0);
   awaitJoin(context, served, member);
-  answer(errorCode.REBALANCE_IN_PROGRESS);
+  respond(errorCode.REBALANCE_IN_PROGRESS);
 }
 
 function mustJoin(served: ServedGroup, member: ConsumerMember): boolean {
@@ -89,7 +89,7 @@ function awaitJoin(context: GroupContext, served: ServedGroup, { id, rebalanceTi
 /** Answers with the partitions that the member has got. */
 function classicSync(context: GroupContext, served: ServedGroup, request: SyncGroupRequest, waiter: Waiter) {
   const { protocolType, protocolName, generationId } = request;
-  const refuse = (code: number): void => context.answer(waiter, 'syncGroup', { errorCode: code });
+  const refuse = (code: number): void => context.respond(waiter, 'syncGroup', { errorCode: code });
   const member = classicMember(served, request);
   if (typeof member === 'number') return refuse(member);
   if (member.epoch !== generationId) return refuse(errorCode.ILLEGAL_GENERATION);
@@ -106,7 +106,7 @@ function classicSync(context: GroupContext, served: ServedGroup, request: SyncGr
   keepSession(context, served, member.id);
   const version = readSubscription(protocol?.metadata ?? emptyBytes, context.topics)?.version ?? 0;
   const assignment = writeAssignment(assignmentOf(member.assigned), version, context.topics);
-  context.answer(waiter, 'syncGroup', { protocolType, protocolName, assignment });
+  context.respond(waiter, 'syncGroup', { protocolType, protocolName, assignment });
 }
 
 function classicLeave(context: GroupContext, served: ServedGroup, request: LeaveGroupRequest, waiter: Waiter): void {
@@ -125,10 +125,10 @@ function classicLeave(context: GroupContext, served: ServedGroup, request: Leave
       const ended = removeMembers(context, served, [...leaving], cause);
       return () => {
         ended();
-        context.answer(waiter, 'leaveGroup', { members });
+        context.respond(waiter, 'leaveGroup', { members });
       };
     },
-    refuse: (code) => context.answer(waiter, 'leaveGroup', { errorCode: code }),
+    refuse: (code) => context.respond(waiter, 'leaveGroup', { errorCode: code }),
   });
 }
 
@@ -137,5 +137,5 @@ function leavingMember(served: ServedGroup, { memberId, groupInstanceId }: Membe
   const byInstance = groupInstanceId !== null && memberId === '';
   const id = byInstance ? (served.group.instances.get(groupInstanceId) ?? '') : memberId;
   const member = claimedMember(served, id, groupInstanceId);
-  return isRefusal(member) ? member.errorCode : member;
+  return isRejection(member) ? member.errorCode : member;
 }

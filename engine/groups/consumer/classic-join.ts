@@ -15,7 +15,7 @@ import { type ClassicSubscription, readSubscription } from './classic-protocol.t
 import { mayDowngrade, writeClassic } from './downgrade.ts';
 import { type ClassicMembership, type ConsumerMember, isSameMetadata, newMember } from './member.ts';
 import { claimedMember, joinAsInstance } from './membership.ts';
-import { isRefusal } from './refusal.ts';
+import { isRejection } from './refusal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { cancelTimer, fenceTimer, keepSession, reconcileMember, stepForward } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
@@ -37,7 +37,7 @@ export function classicJoin(
   waiter: Waiter,
 ): void {
   const refuse = (code: number, memberId = ''): null => {
-    context.answer(waiter, 'joinGroup', { memberId, errorCode: code, protocolName: null });
+    context.respond(waiter, 'joinGroup', { memberId, errorCode: code, protocolName: null });
     return null;
   };
   // The request's bytes are in memory that will be reused.
@@ -61,7 +61,7 @@ export function classicJoin(
       const served = groupOfType<ServedGroup>(context, 'consumer', group.id);
       if (served === undefined) return refuse(errorCode.INCONSISTENT_GROUP_PROTOCOL);
       const memberId = request.memberId === '' ? context.newMemberId() : request.memberId;
-      const refused = joinRefusal(context, served, request, memberId);
+      const refused = joinError(context, served, request, memberId);
       if (refused !== 0) return refuse(refused);
       const needsId = request.memberId === '' && request.groupInstanceId === null && caller.version >= knownIdSince;
       if (needsId) return refuse(errorCode.MEMBER_ID_REQUIRED, memberId);
@@ -75,7 +75,7 @@ export function classicJoin(
   });
 }
 
-function joinRefusal(
+function joinError(
   { consumerConfig, usage }: GroupContext,
   { group }: ServedGroup,
   { protocolType, protocols, groupInstanceId }: JoinGroupRequest,
@@ -105,15 +105,15 @@ function join(
   const replaced = instanceId === null ? undefined : group.memberOfInstance(instanceId);
   const downgrades = replaced !== undefined && mayDowngrade(context, served, [replaced], group.members.size);
   const before = memberBefore(served, memberId, instanceId, isNew);
-  if (isRefusal(before)) return before.errorCode;
+  if (isRejection(before)) return before.errorCode;
   const told = toldMetadata(before, request, caller, subscription);
   served.caller = caller;
   const change = changeSubscription(context, served, before, told, null);
-  if (isRefusal(change)) return change.errorCode;
+  if (isRejection(change)) return change.errorCode;
   const step = { isSubscriptionNew: change.isNew, owned: subscription.owned };
   if (!downgrades) {
     const member = stepForward(context, served, memberId, step);
-    if (isRefusal(member)) return member.errorCode;
+    if (isRejection(member)) return member.errorCode;
     // The session also starts if the answer comes too late for the client, which may never ask again.
     keepSession(context, served, memberId);
     return { member, isDowngrade: false };
@@ -121,7 +121,7 @@ function join(
   // If new targets are due, the members of the classic group will decide on them.
   const isOutdated = change.isNew || group.assignmentEpoch < group.epoch;
   const member = isOutdated ? group.members.get(memberId)! : reconcileMember(context, served, memberId, step);
-  if (isRefusal(member)) return member.errorCode;
+  if (isRejection(member)) return member.errorCode;
   const cause = isOutdated
     ? { reason: `${memberId} takes the place of a member of the consumer protocol`, joined: [memberId] }
     : null;
@@ -172,5 +172,5 @@ function finish(
     context.deadlines.set(timer, context.now.monotonicMs + request.rebalanceTimeoutMs);
   }
   const protocolName = request.protocols[0]!.name;
-  context.answer(waiter, 'joinGroup', { memberId, generationId, protocolType: consumerProtocolType, protocolName });
+  context.respond(waiter, 'joinGroup', { memberId, generationId, protocolType: consumerProtocolType, protocolName });
 }

@@ -70,7 +70,7 @@ export class ConsumerGroup extends RecordedGroup {
 
   /** The assignor that most members ask for. */
   get assignor(): string | undefined {
-    return this.assignors.most();
+    return this.assignors.max();
   }
 
   memberOfInstance(instanceId: string): ConsumerMember | undefined {

@@ -23,9 +23,9 @@ export class Counts {
   }
 
   /** The key with the highest count; undefined if there are no keys. */
-  most(): string | undefined {
-    let most: string | undefined;
-    for (const key of this.counts.keys()) if (most === undefined || this.of(key) > this.of(most)) most = key;
-    return most;
+  max(): string | undefined {
+    let max: string | undefined;
+    for (const key of this.counts.keys()) if (max === undefined || this.of(key) > this.of(max)) max = key;
+    return max;
   }
 }

@@ -22,7 +22,7 @@ export function describeConsumerGroups(context: GroupContext, groupIds: readonly
     if (served?.isRecorded === true) return describe(context, served.group);
     return { groupId, ...missingGroup(context, 'consumer', groupId) };
   });
-  context.answer(waiter, 'consumerDescribe', described);
+  context.respond(waiter, 'consumerDescribe', described);
 }
 
 function describe(context: GroupContext, group: ConsumerGroup): Init<DescribedGroup> {

@@ -12,7 +12,7 @@ import { leave } from './leaving.ts';
 import { type ConsumerMember, isSameMetadata, leavingEpoch, restartingEpoch } from './member.ts';
 import { findMember } from './membership.ts';
 import { isSameOwned, listOwned } from './partition-sets.ts';
-import { isRefusal, type Refusal, refusal } from './refusal.ts';
+import { errorOf, isRejection, type Rejection } from './refusal.ts';
 import { heartbeatFault } from './request-checks.ts';
 import { ServedGroup } from './served-group.ts';
 import { keepSession, stepForward } from './steps.ts';
@@ -23,7 +23,7 @@ import { writeUpgrade } from './upgrade.ts';
 export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeatCall, waiter: Waiter) {
   const { groupId, memberEpoch } = call.request;
   const refuse = (refused: Init<ConsumerGroupHeartbeatResponse>): void => {
-    context.answer(waiter, 'consumerHeartbeat', refused);
+    context.respond(waiter, 'consumerHeartbeat', refused);
   };
   const fault = heartbeatFault(call.request, call.caller.version, context.consumerConfig(groupId).assignors);
   if (fault !== null) return refuse(fault);
@@ -35,15 +35,15 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
     memberEpoch === 0,
     () => new ServedGroup(groupId, context.usage),
   );
-  if (isRefusal(served)) return refuse(served);
+  if (isRejection(served)) return refuse(served);
   decide(context, served, {
     run: () => {
       const reply = beat(context, served, call);
-      if (isRefusal(reply)) {
+      if (isRejection(reply)) {
         refuse(reply);
         return null;
       }
-      return () => context.answer(waiter, 'consumerHeartbeat', reply);
+      return () => context.respond(waiter, 'consumerHeartbeat', reply);
     },
     refuse: (code) => refuse({ errorCode: code }),
   });
@@ -53,20 +53,20 @@ function beat(
   context: GroupContext,
   served: ServedGroup,
   { request, caller, patternFault }: ConsumerHeartbeatCall,
-): Init<ConsumerGroupHeartbeatResponse> | Refusal {
+): Init<ConsumerGroupHeartbeatResponse> | Rejection {
   const { group } = served;
   const { memberEpoch } = request;
   const refused = beginGroup(context, served) ?? fullness(context, served, request);
   if (refused !== null) return refused;
   const id = request.memberId === '' ? context.newMemberId() : request.memberId;
   const member = findMember(served, { ...request, memberId: id });
-  if (isRefusal(member)) return member;
+  if (isRejection(member)) return member;
   const told = toldMetadata(member, request, caller.clientId, caller.clientHost);
   served.caller = caller;
   const change = changeSubscription(context, served, member, told, patternFault);
-  if (isRefusal(change)) return change;
+  if (isRejection(change)) return change;
   const next = stepForward(context, served, id, { isSubscriptionNew: change.isNew, owned: request.topicPartitions });
-  if (isRefusal(next)) return next;
+  if (isRejection(next)) return next;
   keepSession(context, served, id);
   const isTold = memberEpoch === 0 || isFull(request) || !isSameOwned(member.assigned, next.assigned);
   return {
@@ -78,7 +78,7 @@ function beat(
 }
 
 /** A new group takes the place of the classic one with the same name, if there is one. */
-function beginGroup(context: GroupContext, served: ServedGroup): Refusal | null {
+function beginGroup(context: GroupContext, served: ServedGroup): Rejection | null {
   if (served.isRecorded || served.replaces !== null) return null;
   const classic = context.groups.get(served.group.id);
   if (classic === undefined) return null;
@@ -93,15 +93,15 @@ function fullness(
   { consumerConfig, usage }: GroupContext,
   { group }: ServedGroup,
   { memberId, instanceId }: ConsumerGroupHeartbeatRequest,
-): Refusal | null {
+): Rejection | null {
   if (group.members.has(memberId) || group.instances.has(instanceId ?? '')) return null;
   const { maxSize } = consumerConfig(group.id);
   if (group.members.size >= maxSize) {
     const reason = `The consumer group has reached its maximum capacity of ${maxSize} members.`;
-    return refusal(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
 /** The member with the fields of the request. Fields that the request leaves out stay as they are. */

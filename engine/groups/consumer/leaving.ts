@@ -11,7 +11,7 @@ import { type ConsumerMember, nameOf, restartingEpoch } from './member.ts';
 import { claimedMember } from './membership.ts';
 import { metadataHash } from './metadata-hash.ts';
 import { noPartitions } from './partition-sets.ts';
-import { isRefusal } from './refusal.ts';
+import { isRejection } from './refusal.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 
@@ -19,7 +19,7 @@ import type { ServedGroup } from './served-group.ts';
 export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequest, waiter: Waiter): void {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const refuse = (code: number, reason: string | null): void => {
-    context.answer(waiter, 'consumerHeartbeat', { errorCode: code, errorMessage: reason });
+    context.respond(waiter, 'consumerHeartbeat', { errorCode: code, errorMessage: reason });
   };
   const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
   if (served === undefined) {
@@ -29,20 +29,20 @@ export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequ
   decide(context, served, {
     run: () => {
       const member = claimedMember(served, memberId, instanceId);
-      if (isRefusal(member)) {
+      if (isRejection(member)) {
         refuse(member.errorCode, member.errorMessage);
         return null;
       }
-      const answer = (): void => context.answer(waiter, 'consumerHeartbeat', { memberId, memberEpoch });
+      const respond = (): void => context.respond(waiter, 'consumerHeartbeat', { memberId, memberEpoch });
       if (instanceId !== null && memberEpoch === restartingEpoch) {
         writeRestart(served, member);
-        return answer;
+        return respond;
       }
       const name = nameOf(member);
       const ended = removeMembers(context, served, [member], { reason: `${name} left`, left: [name] });
       return () => {
         ended();
-        answer();
+        respond();
       };
     },
     refuse: (code) => refuse(code, null),

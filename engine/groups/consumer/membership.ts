@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import { type ConsumerMember, newMember, restartingEpoch } from './member.ts';
 import { holdsAll, type TopicPartitions } from './partition-sets.ts';
-import { isRefusal, type Refusal, refusal } from './refusal.ts';
+import { errorOf, isRejection, type Rejection } from './refusal.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { targetOf } from './targets.ts';
@@ -15,7 +15,7 @@ export interface Claim {
 }
 
 /** The member that sends a heartbeat. It may be a new one. */
-export function findMember(served: ServedGroup, claim: Claim): ConsumerMember | Refusal {
+export function findMember(served: ServedGroup, claim: Claim): ConsumerMember | Rejection {
   const { group } = served;
   const { memberId, instanceId, memberEpoch } = claim;
   if (memberEpoch === 0) {
@@ -23,8 +23,8 @@ export function findMember(served: ServedGroup, claim: Claim): ConsumerMember | 
     return group.members.get(memberId) ?? newMember(memberId);
   }
   const known = claimedMember(served, memberId, instanceId);
-  if (isRefusal(known)) return known;
-  return epochRefusal(known, claim) ?? known;
+  if (isRejection(known)) return known;
+  return epochError(known, claim) ?? known;
 }
 
 interface Roll<Member> {
@@ -38,22 +38,22 @@ export function claimedMember<Member extends { readonly id: string }>(
   { group }: { readonly group: Roll<Member> },
   memberId: string,
   instanceId: string | null,
-): Member | Refusal {
+): Member | Rejection {
   if (instanceId === null) return group.members.get(memberId) ?? unknownMember(group.id, memberId);
   const known = group.memberOfInstance(instanceId);
-  if (known === undefined) return refusal(errorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`);
+  if (known === undefined) return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`);
   if (known.id === memberId) return known;
   const reason = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${known.id}.`;
-  return refusal(errorCode.FENCED_INSTANCE_ID, reason);
+  return errorOf(errorCode.FENCED_INSTANCE_ID, reason);
 }
 
-function unknownMember(groupId: string, memberId: string): Refusal {
-  return refusal(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
+function unknownMember(groupId: string, memberId: string): Rejection {
+  return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
 }
 
-export function unreleasedInstance(memberId: string, owner: Pick<ConsumerMember, 'id' | 'instanceId'>): Refusal {
+export function unreleasedInstance(memberId: string, owner: Pick<ConsumerMember, 'id' | 'instanceId'>): Rejection {
   const reason = `Static member ${memberId} with instance id ${owner.instanceId} cannot join the group because the instance id is owned by ${owner.id} member.`;
-  return refusal(errorCode.UNRELEASED_INSTANCE_ID, reason);
+  return errorOf(errorCode.UNRELEASED_INSTANCE_ID, reason);
 }
 
 /**
@@ -65,7 +65,7 @@ export function joinAsInstance(
   memberId: string,
   instanceId: string,
   isClassic: boolean,
-): ConsumerMember | Refusal {
+): ConsumerMember | Rejection {
   const { group } = served;
   const before = group.memberOfInstance(instanceId);
   if (before === undefined) return group.members.get(memberId) ?? newMember(memberId);
@@ -87,7 +87,7 @@ export function joinAsInstance(
  * A member with its previous epoch is still accepted if it claims only partitions that it has: it may have missed an
  * answer.
  */
-function epochRefusal(member: ConsumerMember, { memberEpoch, topicPartitions }: Claim): Refusal | null {
+function epochError(member: ConsumerMember, { memberEpoch, topicPartitions }: Claim): Rejection | null {
   const { epoch, previousEpoch, assigned } = member;
   if (memberEpoch === 0 || memberEpoch === epoch) return null;
   const isBehind = memberEpoch < epoch;
@@ -96,5 +96,5 @@ function epochRefusal(member: ConsumerMember, { memberEpoch, topicPartitions }: 
   const reason =
     `The consumer group member has a ${isBehind ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one ` +
     `known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;
-  return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
 }

@@ -16,7 +16,7 @@ interface Commit {
 }
 
 /** The error code for a commit that is refused; 0 if it is accepted. */
-export function consumerCommitRefusal({ group }: ServedGroup, { request, version, producer }: Commit): number {
+export function consumerCommitError({ group }: ServedGroup, { request, version, producer }: Commit): number {
   const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
   if (epoch < 0 && group.members.size === 0) return 0;
   if (producer !== undefined && epoch < 0 && memberId === '' && groupInstanceId === null) return 0;
@@ -45,7 +45,7 @@ function hadAll(member: ConsumerMember, { generationIdOrMemberEpoch: epoch, topi
 }
 
 /** The error code for a member that gets no offsets; 0 if it gets them. Other clients name no member. */
-export function consumerFetchRefusal({ group }: ServedGroup, request: OffsetFetchRequestGroup): number {
+export function consumerFetchError({ group }: ServedGroup, request: OffsetFetchRequestGroup): number {
   const { memberId, memberEpoch } = request;
   if (memberId === null && memberEpoch < 0) return 0;
   const member = group.members.get(memberId ?? '');

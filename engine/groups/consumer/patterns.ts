@@ -29,7 +29,7 @@ export function arePatternsDue(needs: PatternNeeds): boolean {
     lastMs = Math.max(lastMs, timestampMs);
     oldest = Math.min(oldest, version);
   }
-  if (nowMs <= lastMs + groupLimits.leastPatternRefreshMs) return false;
+  if (nowMs <= lastMs + groupLimits.minPatternRefreshMs) return false;
   return hasNew || patterns !== resolved.size || oldest < topicsVersion || nowMs > lastMs + refreshMs;
 }
 

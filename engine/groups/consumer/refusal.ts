@@ -1,13 +1,13 @@
 /** An error for a client, in place of its answer. */
-export interface Refusal {
+export interface Rejection {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
-export function refusal(errorCode: number, errorMessage: string): Refusal {
+export function errorOf(errorCode: number, errorMessage: string): Rejection {
   return { errorCode, errorMessage };
 }
 
-export function isRefusal(value: object): value is Refusal {
+export function isRejection(value: object): value is Rejection {
   return 'errorMessage' in value && 'errorCode' in value;
 }

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { leavingEpoch, restartingEpoch } from './member.ts';
-import { type Refusal, refusal } from './refusal.ts';
+import { errorOf, type Rejection } from './refusal.ts';
 
 /** From this version on members choose their ids themselves (KIP-1082). */
 const ownIdSince = 1;
@@ -12,14 +12,14 @@ export function heartbeatFault(
   request: ConsumerGroupHeartbeatRequest,
   version: number,
   assignors: readonly string[],
-): Refusal | null {
+): Rejection | null {
   const fault = emptyText(request, version) ?? epochFault(request) ?? unwritable(request);
-  if (fault !== null) return refusal(errorCode.INVALID_REQUEST, fault);
+  if (fault !== null) return errorOf(errorCode.INVALID_REQUEST, fault);
   const { serverAssignor } = request;
   if (serverAssignor === null || assignors.includes(serverAssignor)) return null;
   const known = assignors.join(', ');
   const reason = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${known}.`;
-  return refusal(errorCode.UNSUPPORTED_ASSIGNOR, reason);
+  return errorOf(errorCode.UNSUPPORTED_ASSIGNOR, reason);
 }
 
 function emptyText(request: ConsumerGroupHeartbeatRequest, version: number): string | null {

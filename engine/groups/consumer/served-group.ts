@@ -3,7 +3,7 @@ import type { GroupCaller } from '../../protocol/group-calls.ts';
 import { BatchedGroup, type OffsetCommitCall } from '../batched-group.ts';
 import type { AssignmentJob, GroupContext } from '../types.ts';
 import { ConsumerGroup, type ConsumerUsage } from './consumer-group.ts';
-import { consumerCommitRefusal, consumerFetchRefusal } from './offset-checks.ts';
+import { consumerCommitError, consumerFetchError } from './offset-checks.ts';
 import type { ConsumerGroupRecord } from './records.ts';
 import { writeTombstones } from './removal.ts';
 import { awaitRevocation, keepSession } from './steps.ts';
@@ -50,11 +50,11 @@ export class ServedGroup extends BatchedGroup {
     writeTombstones(this);
   }
 
-  commitRefusal(call: OffsetCommitCall): number {
-    return consumerCommitRefusal(this, call);
+  commitError(call: OffsetCommitCall): number {
+    return consumerCommitError(this, call);
   }
 
-  fetchRefusal(request: OffsetFetchRequestGroup): number {
-    return consumerFetchRefusal(this, request);
+  fetchError(request: OffsetFetchRequestGroup): number {
+    return consumerFetchError(this, request);
   }
 }

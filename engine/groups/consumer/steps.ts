@@ -8,7 +8,7 @@ import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, isReconciled, isSameAssigned, memberState, nameOf, restartingEpoch } from './member.ts';
 import type { TopicPartitions } from './partition-sets.ts';
 import { fenced, reconcile } from './reconcile.ts';
-import { type Refusal, refusal } from './refusal.ts';
+import { errorOf, type Rejection } from './refusal.ts';
 import type { ServedGroup, TimerName } from './served-group.ts';
 import { subscribedIds, targetOf, updateTargets } from './targets.ts';
 
@@ -24,7 +24,7 @@ export function stepForward(
   served: ServedGroup,
   memberId: string,
   step: MemberStep,
-): ConsumerMember | Refusal {
+): ConsumerMember | Rejection {
   updateTargets(context, served);
   return reconcileMember(context, served, memberId, step);
 }
@@ -34,7 +34,7 @@ export function reconcileMember(
   served: ServedGroup,
   memberId: string,
   { isSubscriptionNew, owned }: MemberStep,
-): ConsumerMember | Refusal {
+): ConsumerMember | Rejection {
   const { group } = served;
   const member = group.members.get(memberId)!;
   if (!isSubscriptionNew && isReconciled(member, group.assignmentEpoch)) return member;
@@ -49,7 +49,7 @@ export function reconcileMember(
   if (next === fenced) {
     const reason =
       'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.';
-    return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+    return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
   if (isSameAssigned(member, next)) return member;
   served.write({ kind: 'current', groupId: group.id, of: memberId, value: next });

@@ -6,7 +6,7 @@ import { updateEpoch } from './epochs.ts';
 import { type ConsumerMember, isSameList, nameOf } from './member.ts';
 import { refreshPatterns } from './pattern-refresh.ts';
 import { invalidPatternText } from './patterns.ts';
-import { type Refusal, refusal } from './refusal.ts';
+import { errorOf, type Rejection } from './refusal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor } from './targets.ts';
 
@@ -34,13 +34,13 @@ export function changeSubscription(
   before: ConsumerMember,
   member: ConsumerMember,
   patternFault: string | null,
-): SubscriptionChange | Refusal {
+): SubscriptionChange | Rejection {
   const { group } = served;
   const groupId = group.id;
   const pattern = member.pattern ?? '';
   const isPatternNew = pattern !== '' && pattern !== before.pattern && group.patternUses.of(pattern) === 0;
   if (isPatternNew && patternFault !== null) {
-    return refusal(errorCode.INVALID_REGULAR_EXPRESSION, invalidPatternText(pattern, patternFault));
+    return errorOf(errorCode.INVALID_REGULAR_EXPRESSION, invalidPatternText(pattern, patternFault));
   }
   const change = patternChange(group, before, member);
   const assignorBefore = preferredAssignor(context, group);

@@ -3,13 +3,13 @@ import { emptyBytes } from '../../protocol/types.ts';
 import type { ClassicGroup } from '../classic-group.ts';
 import type { ClassicMember } from '../classic-member.ts';
 import { refuseAll } from '../join.ts';
-import { answerSyncs } from '../rebalance.ts';
+import { respondToSyncs } from '../rebalance.ts';
 import type { GroupContext } from '../types.ts';
 import { readAssignment, readSubscription } from './classic-protocol.ts';
 import { type ConsumerMember, memberState } from './member.ts';
 import { metadataHash } from './metadata-hash.ts';
 import type { TopicPartitions } from './partition-sets.ts';
-import { type Refusal, refusal } from './refusal.ts';
+import { errorOf, type Rejection } from './refusal.ts';
 import type { ServedGroup } from './served-group.ts';
 
 /**
@@ -18,22 +18,22 @@ import type { ServedGroup } from './served-group.ts';
  */
 
 /** Writes the records that replace the classic group. Returns null if that is possible. */
-export function writeUpgrade(context: GroupContext, served: ServedGroup, classic: ClassicGroup): Refusal | null {
+export function writeUpgrade(context: GroupContext, served: ServedGroup, classic: ClassicGroup): Rejection | null {
   const { id } = classic;
   if (classic.state === 'Empty') {
     served.write({ kind: 'group', groupId: id, value: null });
     return null;
   }
-  const refused = upgradeRefusal(context, classic);
+  const refused = upgradeError(context, classic);
   if (refused !== null) return refused;
   const members: ConsumerMember[] = [];
   for (const member of classic.members.values()) {
     const upgraded = upgradedMember(context, classic, member);
-    if (upgraded === null) return refusal(errorCode.GROUP_ID_NOT_FOUND, unreadable(id));
+    if (upgraded === null) return errorOf(errorCode.GROUP_ID_NOT_FOUND, unreadable(id));
     members.push(upgraded);
   }
   refuseAll(context, classic, errorCode.REBALANCE_IN_PROGRESS);
-  answerSyncs(context, classic, errorCode.REBALANCE_IN_PROGRESS);
+  respondToSyncs(context, classic, errorCode.REBALANCE_IN_PROGRESS);
   cancelSessions(context, classic);
   served.write({ kind: 'group', groupId: id, value: null });
   writeMembers(context, served, members, classic.generationId);
@@ -43,10 +43,10 @@ export function writeUpgrade(context: GroupContext, served: ServedGroup, classic
 const unreadable = (id: string): string =>
   `The classic group ${id} cannot change to the consumer protocol: the data of its assignor would be lost.`;
 
-function upgradeRefusal({ consumerConfig }: GroupContext, { id, members, usesConsumerProtocol }: ClassicGroup) {
+function upgradeError({ consumerConfig }: GroupContext, { id, members, usesConsumerProtocol }: ClassicGroup) {
   const { migrationPolicy, maxSize } = consumerConfig(id);
-  const refuse = (reason: string): Refusal =>
-    refusal(errorCode.GROUP_ID_NOT_FOUND, `The classic group ${id} cannot change to the consumer protocol: ${reason}.`);
+  const refuse = (reason: string): Rejection =>
+    errorOf(errorCode.GROUP_ID_NOT_FOUND, `The classic group ${id} cannot change to the consumer protocol: ${reason}.`);
   if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') {
     return refuse('group.consumer.migration.policy does not allow it');
   }

@@ -81,7 +81,7 @@ export class ShareStateMachine
   /** The append takes too long: callers are refused until it is decided. */
   private isLate = false;
   /** Lowered while batches are too large for the topic. */
-  private mostRecords = Number.POSITIVE_INFINITY;
+  private maxRecords = Number.POSITIVE_INFINITY;
   private effects: MachineEffect<readonly StateResult[], StateRecord, Prune>[] = [];
   private now: Moment = { monotonicMs: 0, wallMs: 0 };
   private readonly deadlines = new Deadlines();
@@ -158,7 +158,7 @@ export class ShareStateMachine
       this.options.written(records.length);
       for (const [index, task] of tasks.entries()) task.done(results[index]!);
     } else if (code === errorCode.MESSAGE_TOO_LARGE && records.length > 1) {
-      this.mostRecords = records.length >> 1;
+      this.maxRecords = records.length >> 1;
       const later = this.takeWaiting();
       for (const task of [...tasks, ...later]) this.waiting.push(task);
     } else for (const task of tasks) task.done(stateResult(appendErrorOf(code)));
@@ -208,7 +208,7 @@ export class ShareStateMachine
     const batch: Batch = { tasks: [], results: [], records: [], states: new Map() };
     const { tasks, results, records, states } = batch;
     const { updatesPerSnapshot, writeTimeoutMs } = this.options.config;
-    for (let bytes = 0; this.waiting.length > 0 && bytes < batchBytes && records.length < this.mostRecords; ) {
+    for (let bytes = 0; this.waiting.length > 0 && bytes < batchBytes && records.length < this.maxRecords; ) {
       const task = this.waiting.shift()!;
       const state = (states.has(task.id) ? states : this.states).get(task.id);
       const { result, record } = task.decide(state);
@@ -216,7 +216,7 @@ export class ShareStateMachine
         assertFollows(state, record);
         records.push(record);
         states.set(task.id, stateAfter(state, record, updatesPerSnapshot));
-        bytes += mostBytesOf(record);
+        bytes += maxBytesOf(record);
       }
       if (records.length === 0) task.done(result);
       else {
@@ -224,7 +224,7 @@ export class ShareStateMachine
         results.push(result);
       }
     }
-    if (this.waiting.length === 0) this.mostRecords = Number.POSITIVE_INFINITY;
+    if (this.waiting.length === 0) this.maxRecords = Number.POSITIVE_INFINITY;
     if (records.length === 0) return;
     this.writing = batch;
     this.deadlines.set(this.lateness, this.now.monotonicMs + writeTimeoutMs);
@@ -300,6 +300,6 @@ function tombstoneOf({ key }: ShareState): StateRecord {
   return { kind: 'snapshot', key, value: null };
 }
 
-function mostBytesOf({ key, value }: StateRecord): number {
+function maxBytesOf({ key, value }: StateRecord): number {
   return 100 + 3 * key.groupId.length + 20 * (value?.stateBatches.length ?? 0);
 }

@@ -20,12 +20,12 @@ export interface StepDecision {
 }
 
 /** A snapshot with this many batches still fits one message. A share partition has 10,000 records in flight at most. */
-const mostBatches = 40_000;
+const maxBatches = 40_000;
 
 const done = stateResult(0);
 
 export function decideStep(step: StateStep, state: ShareState | undefined, facts: StepFacts): StepDecision {
-  const refused = refusalOf(step, state, facts);
+  const refused = errorOf(step, state, facts);
   if (refused !== null) return { result: refused };
   const { key } = step;
   switch (step.op) {
@@ -62,7 +62,7 @@ export function decideStep(step: StateStep, state: ShareState | undefined, facts
 }
 
 /** In the order of Apache Kafka's checks. */
-function refusalOf(step: StateStep, state: ShareState | undefined, facts: StepFacts): StateResult | null {
+function errorOf(step: StateStep, state: ShareState | undefined, facts: StepFacts): StateResult | null {
   const invalid = (reason: string): StateResult => stateResult(errorCode.INVALID_REQUEST, reason);
   const { groupId, topicId, partition } = step.key;
   const { leaderEpoch, stateEpoch }: Partial<StateWrite> = step.op === 'write' ? step.change : { ...noEpochs, ...step };
@@ -79,7 +79,7 @@ function refusalOf(step: StateStep, state: ShareState | undefined, facts: StepFa
     if (stateEpoch !== undefined && stateEpoch < state.value.stateEpoch)
       return stateResult(errorCode.FENCED_STATE_EPOCH);
     if (step.op === 'write' && isTooLarge(state, step.change)) {
-      return invalid(`A share partition cannot have more than ${mostBatches} batches.`);
+      return invalid(`A share partition cannot have more than ${maxBatches} batches.`);
     }
   }
   return partition < facts.partitionCount(topicId) ? null : stateResult(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -89,9 +89,9 @@ const noEpochs: Partial<StateWrite> = {};
 
 function isTooLarge({ value }: ShareState, change: StateWrite): boolean {
   // Each new batch can also split an old one.
-  if (value.stateBatches.length + 2 * change.stateBatches.length <= mostBatches) return false;
+  if (value.stateBatches.length + 2 * change.stateBatches.length <= maxBatches) return false;
   const startOffset = Math.max(value.startOffset, change.startOffset);
-  return combined(value.stateBatches, tidied(change.stateBatches, startOffset), startOffset).length > mostBatches;
+  return combined(value.stateBatches, tidied(change.stateBatches, startOffset), startOffset).length > maxBatches;
 }
 
 type Progress = Pick<StateWrite, 'startOffset' | 'deliveryCompleteCount'>;

@@ -52,20 +52,20 @@ function spread(takers: readonly Taker[], topicIds: readonly string[], assignabl
   const places = [...byTopic.values().flatMap((some) => some.values())];
   if (places.length === 0) return;
   const sharing = Math.ceil(takers.length / places.length);
-  const least = Math.floor((sharing * places.length) / takers.length);
+  const min = Math.floor((sharing * places.length) / takers.length);
   /** How many members still get one partition more than `least`. */
   let more = (sharing * places.length) % takers.length;
   const loads = new Map(takers.map((taker) => [taker, 0]));
   const give = (place: Place, taker: Taker): void => {
     place.takers.add(taker);
-    if (loads.get(taker) === least) more -= 1;
+    if (loads.get(taker) === min) more -= 1;
     loads.set(taker, loads.get(taker)! + 1);
   };
   // No member keeps its extra partition before all have kept their fair share.
-  for (const most of [least, least + 1]) {
+  for (const max of [min, min + 1]) {
     for (const taker of takers) {
       for (const place of heldPlaces(taker, byTopic)) {
-        if (loads.get(taker) === most || (loads.get(taker) === least && more === 0)) break;
+        if (loads.get(taker) === max || (loads.get(taker) === min && more === 0)) break;
         if (place.takers.size < sharing && !place.takers.has(taker)) give(place, taker);
       }
     }
@@ -75,10 +75,10 @@ function spread(takers: readonly Taker[], topicIds: readonly string[], assignabl
   const vacancies = places.flatMap((place) => new Array<Place>(sharing - place.takers.size).fill(place));
   let next = 0;
   for (let needy = takers; needy.length > 0; ) {
-    needy = needy.filter((taker) => loads.get(taker)! < least);
+    needy = needy.filter((taker) => loads.get(taker)! < min);
     for (const taker of needy) give(vacancies[next++]!, taker);
   }
-  const light = new Set(takers.filter((taker) => loads.get(taker) === least));
+  const light = new Set(takers.filter((taker) => loads.get(taker) === min));
   for (const place of vacancies.slice(next)) {
     const taker = light.values().find((each) => !place.takers.has(each))!;
     light.delete(taker);

@@ -5,7 +5,7 @@ import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-
 import type { ShareGroupReplies, ShareHeartbeatCall } from '../../protocol/share-group-calls.ts';
 import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
-import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup, ofOtherType, serveGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
@@ -27,30 +27,30 @@ const waitingIntervalMs = 500;
 /** ShareGroupHeartbeat: a member joins, stays and gets its partitions, or leaves. */
 export function shareHeartbeat(context: GroupContext, call: ShareHeartbeatCall, waiter: Waiter): void {
   const { groupId, memberId, memberEpoch } = call.request;
-  const answer = (reply: Reply): null => {
-    context.answer(waiter, 'shareHeartbeat', reply);
+  const respond = (reply: Reply): null => {
+    context.respond(waiter, 'shareHeartbeat', reply);
     return null;
   };
   const served =
     memberEpoch === leavingEpoch
       ? (groupOfType<ServedShareGroup>(context, 'share', groupId) ?? missingGroup(context, 'share', groupId))
       : serveShareGroup(context, groupId, memberEpoch === 0);
-  if (isRefusal(served)) {
-    answer(served);
+  if (isRejection(served)) {
+    respond(served);
     return;
   }
   decide(context, served, {
     run: () => {
-      const refused = memberRefusal(context, served, call.request);
-      if (refused !== null) return answer(refused);
+      const refused = memberError(context, served, call.request);
+      if (refused !== null) return respond(refused);
       const member = served.group.members.get(memberId) ?? newShareMember(memberId);
       const { reply, committed } = (memberEpoch === leavingEpoch ? leave : beat)(context, served, member, call);
       return () => {
         committed();
-        answer(reply);
+        respond(reply);
       };
     },
-    refuse: (code) => answer({ errorCode: code }),
+    refuse: (code) => respond({ errorCode: code }),
   });
 }
 
@@ -59,31 +59,31 @@ export function serveShareGroup(
   context: GroupContext,
   groupId: string,
   mayCreate: boolean,
-): ServedShareGroup | Refusal {
+): ServedShareGroup | Rejection {
   if (context.groups.has(groupId)) return ofOtherType('share', groupId);
   return serveGroup(context, 'share', groupId, mayCreate, () => new ServedShareGroup(groupId, context.usage));
 }
 
-function memberRefusal(
+function memberError(
   { settings, usage }: GroupContext,
   { group }: ServedShareGroup,
   { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
-): Refusal | null {
+): Rejection | null {
   const member = group.members.get(memberId);
-  if (member !== undefined) return memberEpoch <= 0 ? null : epochRefusal(member, memberEpoch);
+  if (member !== undefined) return memberEpoch <= 0 ? null : epochError(member, memberEpoch);
   const maxSize = settings(group.id).broker.number('group.share.max.size');
   if (memberEpoch !== leavingEpoch && group.members.size >= maxSize) {
     const reason = `The share group has reached its maximum capacity of ${maxSize} members.`;
-    return refusal(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (memberEpoch !== 0)
-    return refusal(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
+    return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
 /** A member that lost its last answer still has the epoch before. */
-function epochRefusal({ epoch, previousEpoch }: ShareGroupMember, told: number): Refusal | null {
+function epochError({ epoch, previousEpoch }: ShareGroupMember, told: number): Rejection | null {
   if (told === epoch || (told < epoch && told === previousEpoch)) return null;
   const how = `member epoch (${told}) than the one known by the group coordinator (${epoch})`;
   const fault =
@@ -91,7 +91,7 @@ function epochRefusal({ epoch, previousEpoch }: ShareGroupMember, told: number):
       ? `greater ${how}`
       : `smaller ${how}, and it does not match the previous member epoch (${previousEpoch})`;
   const reason = `The share group member has a ${fault}. The member must abandon all its partitions and rejoin.`;
-  return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
 }
 
 interface Decided {

@@ -12,14 +12,14 @@ export const shareKind: GroupKind = {
   calls: {
     shareHeartbeat,
     shareDescribe: (context, { groupIds }, waiter) => {
-      context.answer(
+      context.respond(
         waiter,
         'shareDescribe',
         groupIds.map((groupId) => describeShareGroup(context, groupId)),
       );
     },
     sharePartitions: (context, { groupId }, waiter) => {
-      context.answer(waiter, 'sharePartitions', sharePartitions(context, groupId));
+      context.respond(waiter, 'sharePartitions', sharePartitions(context, groupId));
     },
     alterShareOffsets: (context, { request }, waiter) => alterShareOffsets(context, request, waiter),
     deleteShareOffsets: (context, { request }, waiter) => deleteShareOffsets(context, request, waiter),

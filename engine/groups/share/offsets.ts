@@ -6,7 +6,7 @@ import type { DeleteShareGroupOffsetsResponseTopic } from '../../protocol/genera
 import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import { offsetOf } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
-import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
@@ -17,17 +17,17 @@ import type { ServedShareGroup } from './served-share-group.ts';
 import { changeStates, failureOf, type StateFailures } from './state-jobs.ts';
 import { noStatePartitions, type TopicSet, withoutTopics } from './state-partitions.ts';
 
-const failed = (code: number): Refusal => refusal(code, errorMessage(code));
+const failed = (code: number): Rejection => errorOf(code, errorMessage(code));
 const unknown = failed(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
 /** Runs a decision for a group without members. */
 function decideIfEmpty(
   context: GroupContext,
-  served: ServedShareGroup | Refusal,
-  refuse: (refused: Refusal) => void,
+  served: ServedShareGroup | Rejection,
+  refuse: (refused: Rejection) => void,
   run: (served: ServedShareGroup) => () => void,
 ): void {
-  if (isRefusal(served)) {
+  if (isRejection(served)) {
     refuse(served);
     return;
   }
@@ -43,9 +43,9 @@ function decideIfEmpty(
 
 /** AlterShareGroupOffsets: gives partitions new state that begins at an offset. It creates the group. */
 export function alterShareOffsets(context: GroupContext, request: AlterShareGroupOffsetsRequest, waiter: Waiter): void {
-  const answer = (reply: ShareGroupReplies['alterShareOffsets']): void =>
-    context.answer(waiter, 'alterShareOffsets', reply);
-  decideIfEmpty(context, serveShareGroup(context, request.groupId, true), answer, (served) => {
+  const respond = (reply: ShareGroupReplies['alterShareOffsets']): void =>
+    context.respond(waiter, 'alterShareOffsets', reply);
+  decideIfEmpty(context, serveShareGroup(context, request.groupId, true), respond, (served) => {
     const asked = request.topics.map(({ topicName, partitions }) => ({
       topicName,
       partitions,
@@ -78,7 +78,7 @@ export function alterShareOffsets(context: GroupContext, request: AlterShareGrou
           return { partitionIndex, ...(isValid ? failures.get(topic.topicId)?.get(partitionIndex) : unknown) };
         }),
       }));
-      answer(code === 0 ? { responses } : failed(code));
+      respond(code === 0 ? { responses } : failed(code));
     };
     if (altered.size === 0) return () => done(new Map(), 0);
     return initialize(
@@ -98,12 +98,12 @@ export function deleteShareOffsets(
   waiter: Waiter,
 ): void {
   const { groupId } = request;
-  const answer = (reply: ShareGroupReplies['deleteShareOffsets']): void =>
-    context.answer(waiter, 'deleteShareOffsets', reply);
+  const respond = (reply: ShareGroupReplies['deleteShareOffsets']): void =>
+    context.respond(waiter, 'deleteShareOffsets', reply);
   const found = groupOfType<ServedShareGroup>(context, 'share', groupId) ?? missingGroup(context, 'share', groupId);
-  decideIfEmpty(context, found, answer, (served) => {
+  decideIfEmpty(context, found, respond, (served) => {
     const { partitions } = served.group.head;
-    if (partitions === noStatePartitions) return () => answer({ responses: [] });
+    if (partitions === noStatePartitions) return () => respond({ responses: [] });
     const ids = new Set<string>();
     const refused: Init<DeleteShareGroupOffsetsResponseTopic>[] = [];
     for (const { topicName } of request.topics) {
@@ -118,7 +118,7 @@ export function deleteShareOffsets(
         const told = doomed.map(({ topicName, topicId }) => ({ topicName, topicId, ...failureOf(failures, topicId) }));
         const gone = ids.difference(failures);
         writeDeleted(context, served, gone, (code) =>
-          answer(code === 0 ? { responses: [...told, ...refused] } : failed(code)),
+          respond(code === 0 ? { responses: [...told, ...refused] } : failed(code)),
         );
       });
   });

@@ -58,12 +58,12 @@ export class ServedShareGroup extends BatchedGroup {
     for (const part of ['targetEpoch', 'partitions', 'groupEpoch'] as const) this.record(part, null);
   }
 
-  commitRefusal(): number {
+  commitError(): number {
     return errorCode.GROUP_ID_NOT_FOUND;
   }
 
   /** Clients are told that there are no offsets. */
-  fetchRefusal(): number {
+  fetchError(): number {
     return 0;
   }
 }

@@ -25,9 +25,9 @@ function within(
   { own, broker }: GroupConfigSources,
   key: string,
   ofBroker: string,
-  [least, most]: [string, string],
+  [min, max]: [string, string],
 ): number {
   const text = own?.get(key);
   if (text === undefined) return broker.number(ofBroker);
-  return Math.min(Math.max(Number(text), broker.number(least)), broker.number(most));
+  return Math.min(Math.max(Number(text), broker.number(min)), broker.number(max));
 }

@@ -32,7 +32,7 @@ const descriptionsAndTagsSince = 1;
 const namedIdLength = 1000;
 
 /** The answer to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
-export function answerOf(
+export function responseOf(
   context: GroupContext,
   served: ServedStreams,
   { request, caller }: StreamsHeartbeatCall,

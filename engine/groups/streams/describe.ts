@@ -33,7 +33,7 @@ export function describeStreamsGroups(context: GroupContext, call: StreamsDescri
       ...(call.withDescription ? descriptionOf(topology) : {}),
     };
   });
-  context.answer(waiter, 'streamsDescribe', described);
+  context.respond(waiter, 'streamsDescribe', described);
 }
 
 function descriptionOf({ description }: Topology): Init<DescribedGroup> {

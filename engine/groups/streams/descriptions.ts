@@ -13,7 +13,7 @@ import { Reader } from '../../protocol/reader.ts';
 import { nodeType, type StreamsDescriptionCall } from '../../protocol/streams-calls.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { claimedMember } from '../consumer/membership.ts';
-import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
@@ -37,26 +37,26 @@ export function readDescription(bytes: Uint8Array): TopologyDescription {
 /** StreamsGroupTopologyDescriptionUpdate: a member sends the description. */
 export function updateDescription(context: GroupContext, { request }: StreamsDescriptionCall, waiter: Waiter) {
   const { groupId, memberId } = request;
-  const answer = (reply: Partial<Refusal>): void => context.answer(waiter, 'streamsDescription', reply);
+  const respond = (reply: Partial<Rejection>): void => context.respond(waiter, 'streamsDescription', reply);
   const fault = blankFault({ MemberId: memberId, GroupId: groupId }) ?? lengthFault(request);
-  if (fault !== null) return answer(invalidRequest(fault));
+  if (fault !== null) return respond(invalidRequest(fault));
   const served = groupOfType<ServedStreams>(context, 'streams', groupId);
-  if (served === undefined) return answer(missingGroup(context, 'streams', groupId));
+  if (served === undefined) return respond(missingGroup(context, 'streams', groupId));
   decide(context, served, {
     run: () => {
       const refused = keep(served, request);
-      if (refused === null) return () => answer({});
-      answer(refused);
+      if (refused === null) return () => respond({});
+      respond(refused);
       return null;
     },
-    refuse: (code) => answer({ errorCode: code }),
+    refuse: (code) => respond({ errorCode: code }),
   });
 }
 
-function keep(served: ServedStreams, request: StreamsDescriptionCall['request']): Refusal | null {
+function keep(served: ServedStreams, request: StreamsDescriptionCall['request']): Rejection | null {
   const { topologyEpoch, topologyDescription } = request;
   const member = claimedMember(served, request.memberId, null);
-  if (isRefusal(member)) return member;
+  if (isRejection(member)) return member;
   const { topology } = served.group;
   if (topology?.epoch !== topologyEpoch) {
     const current = topology?.epoch ?? -1;
@@ -70,7 +70,7 @@ function keep(served: ServedStreams, request: StreamsDescriptionCall['request'])
   encodeStreamsGroupTopologyDescriptionUpdateRequest(writer, { topologyDescription }, 0);
   if (writer.sizeBytes > streamsLimits.descriptionBytes) {
     const reason = `The description has ${writer.sizeBytes} bytes, and may have ${streamsLimits.descriptionBytes} at most.`;
-    return refusal(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
+    return errorOf(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
   }
   served.record('topology', { ...topology, description: new Uint8Array(writer.toBytes()) });
   return null;

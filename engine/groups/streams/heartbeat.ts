@@ -3,13 +3,13 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsHeartbeatCall, StreamsReplies } from '../../protocol/streams-calls.ts';
 import { nameOf, restartingEpoch } from '../consumer/member.ts';
 import { claimedMember } from '../consumer/membership.ts';
-import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup, serveGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
 import { replaceEmptyClassic } from '../replace-classic.ts';
 import type { GroupContext } from '../types.ts';
-import { answerOf } from './answer.ts';
+import { responseOf } from './answer.ts';
 import { writeEpoch } from './epochs.ts';
 import { isSameMetadata, isSameToAssignors, type StreamsMember } from './member.ts';
 import { findMember, keepReport, withRequest } from './membership.ts';
@@ -28,9 +28,9 @@ type Reply = StreamsReplies['streamsHeartbeat'];
 /** StreamsGroupHeartbeat: a member joins, stays, exchanges tasks, or leaves. */
 export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCall, waiter: Waiter) {
   const { groupId, memberEpoch } = call.request;
-  const answer = (reply: Reply): void => context.answer(waiter, 'streamsHeartbeat', reply);
-  const refuse = (refused: Partial<Refusal>): null => {
-    answer({ response: { ...refused, status: [] } });
+  const respond = (reply: Reply): void => context.respond(waiter, 'streamsHeartbeat', reply);
+  const refuse = (refused: Partial<Rejection>): null => {
+    respond({ response: { ...refused, status: [] } });
     return null;
   };
   const served =
@@ -38,28 +38,28 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
     (memberEpoch < 0
       ? (groupOfType<ServedStreams>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
       : serveGroup(context, 'streams', groupId, memberEpoch === 0, () => new ServedStreams(groupId, context.usage)));
-  if (isRefusal(served)) return void refuse(served);
+  if (isRejection(served)) return void refuse(served);
   decide(context, served, {
     run: () => {
-      if (memberEpoch < 0) return leave(context, served, call, answer, refuse);
+      if (memberEpoch < 0) return leave(context, served, call, respond, refuse);
       const reply = replaceEmptyClassic(context, served) ?? beat(context, served, call);
-      return isRefusal(reply) ? refuse(reply) : () => answer(reply);
+      return isRejection(reply) ? refuse(reply) : () => respond(reply);
     },
     refuse: (code) => refuse({ errorCode: code }),
   });
 }
 
-function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Refusal {
+function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Rejection {
   const { group } = served;
   const { request } = call;
   const settings = settingsOf(context, group.id);
   const [isNew, wasEmpty] = [group.topology === null, group.members.size === 0];
   const isRestart = request.memberEpoch === 0 && group.memberOfInstance(request.instanceId ?? '') !== undefined;
   const before = findMember(context, served, request, settings.maxSize);
-  if (isRefusal(before)) return before;
+  if (isRejection(before)) return before;
   const memberCause = updateMember(served, before, call);
   const view = updateView(context, served, call);
-  if (isRefusal(view)) return view;
+  if (isRejection(view)) return view;
   keepReport(context, group, call);
   updateEpoch(context, served, settings, view, memberCause);
   if (wasEmpty) {
@@ -68,10 +68,10 @@ function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbe
   }
   const delay = updateTargets(context, served, settings);
   const member = stepForward(context, served, settings, group.members.get(before.id)!, ownedBy(request));
-  if (isRefusal(member)) return member;
+  if (isRejection(member)) return member;
   keepSession(context, served, member.id, settings);
   if (request.shutdownApplication) served.shutdownBy ??= member.id;
-  const reply = answerOf(context, served, call, { before, member, settings, view, delay, isNew });
+  const reply = responseOf(context, served, call, { before, member, settings, view, delay, isNew });
   // The group of a single static member never becomes empty, so the shutdown request is cleared here. Otherwise it
   // would stop every restart.
   if (isRestart && group.members.size === 1) served.shutdownBy = null;
@@ -91,7 +91,7 @@ function updateMember(served: ServedStreams, before: StreamsMember, call: Stream
 }
 
 /** The first member brings the topology. Later ones must have the same, or one of an older epoch. */
-function updateView(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): TopicView | Refusal {
+function updateView(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): TopicView | Rejection {
   const { group } = served;
   const { topology } = call.request;
   if (topology !== null) {
@@ -104,10 +104,10 @@ function updateView(context: GroupContext, served: ServedStreams, call: StreamsH
     else if (told.epoch >= group.topology.epoch && !isSameTopology(told, group.topology))
       return invalidRequest('Topology updates are not supported yet.');
   }
-  if (group.topology === null) return refusal(errorCode.FENCED_MEMBER_EPOCH, 'The group has no topology. Join again.');
+  if (group.topology === null) return errorOf(errorCode.FENCED_MEMBER_EPOCH, 'The group has no topology. Join again.');
   served.view = TopicView.of(group.topology, context.topics, served.view);
   const { layout } = served.view;
-  if (layout.kind === 'invalid') return refusal(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
+  if (layout.kind === 'invalid') return errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
   return (layout.kind === 'ready' ? ownedFault(ownedBy(call.request), layout) : null) ?? served.view;
 }
 
@@ -133,14 +133,14 @@ function leave(
   context: GroupContext,
   served: ServedStreams,
   { request }: StreamsHeartbeatCall,
-  answer: (reply: Reply) => void,
-  refuse: (refused: Refusal) => null,
+  respond: (reply: Reply) => void,
+  refuse: (refused: Rejection) => null,
 ): (() => void) | null {
   const { memberId, instanceId, memberEpoch } = request;
   // The shutdown request counts even if its member has just been removed.
   if (request.shutdownApplication) served.shutdownBy ??= memberId;
   const member = claimedMember(served, memberId, instanceId);
-  if (isRefusal(member)) return refuse(member);
+  if (isRejection(member)) return refuse(member);
   const reply = { response: { memberId, memberEpoch, status: [] } };
   if (memberEpoch === restartingEpoch) {
     // It keeps its tasks until its session expires. Their assignment epoch becomes 0, so that the restarted process can
@@ -149,12 +149,12 @@ function leave(
       member.since.keys().flatMap((task) => (member.revoking.has(task) ? [] : [[task, 0] as const])),
     );
     served.record('current', { ...member, epoch: restartingEpoch, revoking: noTasks, since }, memberId);
-    return () => answer(reply);
+    return () => respond(reply);
   }
   const name = nameOf(member);
   const ended = removeMember(context, served, memberId, { reason: `${name} left`, left: [name] });
   return () => {
     ended();
-    answer(reply);
+    respond(reply);
   };
 }

@@ -68,7 +68,7 @@ export function layOut(topology: Topology, existing: PartitionsOf): Layout {
 }
 
 function largest(counts: readonly (number | undefined)[]): number {
-  return counts.reduce<number>((most, count) => Math.max(most, count ?? 0), 0);
+  return counts.reduce<number>((max, count) => Math.max(max, count ?? 0), 0);
 }
 
 /** A repartition topic gets as many partitions as the widest input of the subtopology that writes it. */

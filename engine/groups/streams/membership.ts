@@ -8,7 +8,7 @@ import type {
 import type { StreamsHeartbeatCall } from '../../protocol/streams-calls.ts';
 import { restartingEpoch } from '../consumer/member.ts';
 import { claimedMember, unreleasedInstance } from '../consumer/membership.ts';
-import { isRefusal, type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
 import type { GroupContext } from '../types.ts';
 import { newMember, type StreamsMember } from './member.ts';
 import { mapOf } from './records.ts';
@@ -23,12 +23,12 @@ export function findMember(
   served: ServedStreams,
   request: Request,
   maxSize: number,
-): StreamsMember | Refusal {
+): StreamsMember | Rejection {
   const { group } = served;
   const { memberId, instanceId } = request;
   if (request.memberEpoch !== 0) {
     const known = claimedMember(served, memberId, instanceId);
-    return isRefusal(known) ? known : (epochRefusal(known, request) ?? known);
+    return isRejection(known) ? known : (epochError(known, request) ?? known);
   }
   const before = instanceId === null ? undefined : group.memberOfInstance(instanceId);
   if (before !== undefined) {
@@ -39,16 +39,16 @@ export function findMember(
   if (known !== undefined) return known;
   if (group.members.size >= maxSize) {
     const reason = `The streams group has reached its maximum capacity of ${maxSize} members.`;
-    return refusal(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (context.usage.bytes < groupLimits.memberBytesPerPartition) return newMember(memberId);
-  return refusal(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
 /** A static member comes back from a restart, and gets all that it had. */
-function takePlace(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Refusal {
+function takePlace(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
   if (id !== before.id && served.group.members.has(id))
-    return refusal(errorCode.INVALID_REQUEST, `Member ${id} is in the group, and cannot take the place of another.`);
+    return errorOf(errorCode.INVALID_REQUEST, `Member ${id} is in the group, and cannot take the place of another.`);
   const member = { ...before, id, epoch: 0, previousEpoch: 0 };
   const target = served.group.targetOf(before.id);
   served.recordRemoval(before.id);
@@ -60,7 +60,7 @@ function takePlace(served: ServedStreams, before: StreamsMember, id: string): St
 }
 
 /** A member with its previous epoch is accepted if it claims only tasks that it has: it may have missed an answer. */
-function epochRefusal({ epoch, previousEpoch, assigned }: StreamsMember, request: Request): Refusal | null {
+function epochError({ epoch, previousEpoch, assigned }: StreamsMember, request: Request): Rejection | null {
   const { memberEpoch } = request;
   if (memberEpoch === epoch) return null;
   const owned = ownedBy(request);
@@ -69,7 +69,7 @@ function epochRefusal({ epoch, previousEpoch, assigned }: StreamsMember, request
   const reason =
     `The streams group member has a ${memberEpoch < epoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than ` +
     `the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;
-  return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
 }
 
 /** The member with the fields of the request. Fields that the request leaves out stay as they are. */

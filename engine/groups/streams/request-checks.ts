@@ -2,13 +2,13 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../protocol/generated/streams-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { restartingEpoch } from '../consumer/member.ts';
-import { type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, type Rejection } from '../consumer/refusal.ts';
 import type { Ready } from './layout.ts';
 import { streamsLimits } from './limits.ts';
 import { roles, type TaskLists, taskOf } from './tasks.ts';
 import { idsFault, topologyFault } from './topology.ts';
 
-export const invalidRequest = (reason: string): Refusal => refusal(errorCode.INVALID_REQUEST, reason);
+export const invalidRequest = (reason: string): Rejection => errorOf(errorCode.INVALID_REQUEST, reason);
 
 /** The tasks that a member claims to have; null if they are as in its last heartbeat. */
 export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: Request): TaskLists | null {
@@ -34,7 +34,7 @@ export function lengthFault(value: unknown): string | null {
 }
 
 /** Why a heartbeat is refused whatever the state of its group; null if it is not. */
-export function heartbeatFault(request: Request, clientId: string): Refusal | null {
+export function heartbeatFault(request: Request, clientId: string): Rejection | null {
   const { topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0))
     return invalidRequest('Regular expressions for source topics are not supported yet.');
@@ -48,7 +48,7 @@ export function heartbeatFault(request: Request, clientId: string): Refusal | nu
     offsetsFault(request.taskEndOffsets ?? []);
   if (fault !== null) return invalidRequest(fault);
   const reason = topology === null ? null : topologyFault({ ...topology, description: null });
-  return reason === null ? null : refusal(errorCode.STREAMS_INVALID_TOPOLOGY, reason);
+  return reason === null ? null : errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, reason);
 }
 
 function joinFault(request: Request): string | null {
@@ -82,7 +82,7 @@ function offsetsFault(offsets: NonNullable<Request['taskOffsets']>): string | nu
 }
 
 /** A member may only claim tasks that the topology has. */
-export function ownedFault(owned: TaskLists | null, { tasks }: Ready): Refusal | null {
+export function ownedFault(owned: TaskLists | null, { tasks }: Ready): Rejection | null {
   for (const { subtopologyId: id, partitions } of roles.flatMap((role) => owned?.[`${role}Tasks`] ?? [])) {
     const count = tasks.get(id)?.count;
     if (count === undefined) return invalidRequest(`Subtopology ${id} does not exist in the topology.`);

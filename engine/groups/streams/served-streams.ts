@@ -60,7 +60,7 @@ export class ServedStreams extends BatchedGroup {
     for (const part of ['targetEpoch', 'groupEpoch', 'topology'] as const) this.record(part, null);
   }
 
-  commitRefusal({ request, version, producer }: OffsetCommitCall): number {
+  commitError({ request, version, producer }: OffsetCommitCall): number {
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId, topics } = request;
     const { members, readers } = this.group;
     const namesNoMember = producer !== undefined && memberId === '' && groupInstanceId === null;
@@ -78,7 +78,7 @@ export class ServedStreams extends BatchedGroup {
     return isKnown ? errorCode.STALE_MEMBER_EPOCH : errorCode.ILLEGAL_GENERATION;
   }
 
-  fetchRefusal({ memberId, memberEpoch }: OffsetFetchRequestGroup): number {
+  fetchError({ memberId, memberEpoch }: OffsetFetchRequestGroup): number {
     if (memberId === null && memberEpoch < 0) return 0;
     const epoch = this.group.members.get(memberId ?? '')?.epoch;
     if (epoch === undefined) return errorCode.UNKNOWN_MEMBER_ID;

@@ -1,5 +1,5 @@
 import { errorCode } from '../../protocol/errors.ts';
-import { type Refusal, refusal } from '../consumer/refusal.ts';
+import { errorOf, type Rejection } from '../consumer/refusal.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { isReconciled, isSameAssignment, type StreamsMember } from './member.ts';
@@ -17,7 +17,7 @@ export function stepForward(
   settings: StreamsSettings,
   member: StreamsMember,
   owned: TaskLists | null,
-): StreamsMember | Refusal {
+): StreamsMember | Rejection {
   const { group } = served;
   const stage = currentStage(context, served, member, {
     settings,
@@ -28,7 +28,7 @@ export function stepForward(
   const next = reconcile(member, { target, targetEpoch: group.targetEpoch.epoch, owned, holders: group });
   if (next === null) {
     const reason = 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.';
-    return refusal(errorCode.FENCED_MEMBER_EPOCH, reason);
+    return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
   if (isSameAssignment(member, next)) return member;
   assertStep(member, next, group);

@@ -82,9 +82,9 @@ export function topologyFault(topology: Topology): string | null {
 }
 
 export function idsFault(parts: readonly { readonly subtopologyId: string }[]): string | null {
-  const most = streamsLimits.subtopologyIdLength;
-  const isTooLong = parts.some(({ subtopologyId }) => subtopologyId.length > most);
-  return isTooLong ? `The id of a subtopology may have ${most} characters at most.` : null;
+  const max = streamsLimits.subtopologyIdLength;
+  const isTooLong = parts.some(({ subtopologyId }) => subtopologyId.length > max);
+  return isTooLong ? `The id of a subtopology may have ${max} characters at most.` : null;
 }
 
 function subtopologyFault(part: Subtopology): string | null {

@@ -23,7 +23,7 @@ export interface StageFacts {
 interface Progress {
   readonly processId: string;
   /** Null until it is reported. */
-  leastLag: bigint | null;
+  minLag: bigint | null;
   /** When the lag last shrank. */
   atMs: number;
   /** The offset that the copy has reported last, and since when. */
@@ -74,7 +74,7 @@ export class Stage {
       if (place < this.warmupReplicas) {
         this.edit(to.id).set(task, 'warmup');
         if (!this.progress.has(task))
-          this.progress.set(task, { processId: to.processId, leastLag: null, atMs: facts.nowMs, place: null });
+          this.progress.set(task, { processId: to.processId, minLag: null, atMs: facts.nowMs, place: null });
       } else {
         this.progress.delete(task);
         if (to.assigned.get(task) === 'standby') this.edit(to.id).set(task, 'standby');
@@ -102,8 +102,8 @@ export class Stage {
       if (role !== 'warmup' || progress === undefined) continue;
       if (this.isWarm(member, task, facts)) return `task ${task} has warmed up`;
       const lag = this.lagOf(member, task);
-      if (lag !== null && (progress.leastLag === null || lag < progress.leastLag)) {
-        progress.leastLag = lag;
+      if (lag !== null && (progress.minLag === null || lag < progress.minLag)) {
+        progress.minLag = lag;
         progress.atMs = facts.nowMs;
       }
       const offset = this.group.reportOf(member.id).offsets.get(task) ?? unknownOffset;
@@ -139,8 +139,8 @@ export class Stage {
    * the changelog is idle. A task that is still restoring reports a different offset each time.
    */
   private isAtRest(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
-    const { leastLag, place } = this.progress.get(task) ?? {};
-    return leastLag === null && nowMs - (place?.sinceMs ?? nowMs) >= 2 * settings.taskOffsetIntervalMs;
+    const { minLag, place } = this.progress.get(task) ?? {};
+    return minLag === null && nowMs - (place?.sinceMs ?? nowMs) >= 2 * settings.taskOffsetIntervalMs;
   }
 
   private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {

@@ -49,17 +49,17 @@ export const readDirectory =
   directoryReader === null
     ? null
     : async (path: string): Promise<readonly ReadEntry[]> => {
-        const answer = await directoryReader!.readDirectory(
+        const response = await directoryReader!.readDirectory(
           path,
           diskLimits.preloadedFileBytes,
           diskLimits.preloadedBytes,
         );
-        if (typeof answer !== 'number') return readEntries(answer);
+        if (typeof response !== 'number') return readEntries(response);
         // New partitions have no directory yet, so this case is frequent, and making an error takes longer than the
         // operation.
-        if (answer === ENOENT) throw new DiskError('ENOENT', 'readDirectory', path);
-        const code = getSystemErrorName(-answer);
-        throw Object.assign(new Error(`${code}: ${getSystemErrorMessage(-answer)}, readdir '${path}'`), { code });
+        if (response === ENOENT) throw new DiskError('ENOENT', 'readDirectory', path);
+        const code = getSystemErrorName(-response);
+        throw Object.assign(new Error(`${code}: ${getSystemErrorMessage(-response)}, readdir '${path}'`), { code });
       };
 
 export async function readFile(path: string, maxBytes: number): Promise<Uint8Array> {

@@ -45,8 +45,8 @@ export class Preallocation {
 
   /** Notes an append that ended at `endBytes`. */
   appended(file: RealFile, endBytes: number, bytes: number): void {
-    const { leastAppendBytes, fastBytes, files, aheadBytes } = this.#limits;
-    if (!this.#isOfUse || bytes < leastAppendBytes) return;
+    const { minAppendBytes, fastBytes, files, aheadBytes } = this.#limits;
+    if (!this.#isOfUse || bytes < minAppendBytes) return;
     this.#writtenBytes += bytes;
     file.growth ??= { bytes: 0, sinceBytes: this.#writtenBytes - bytes, preallocatedBytes: 0, isUnderWay: false };
     const growth = file.growth;

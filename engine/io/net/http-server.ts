@@ -7,7 +7,7 @@ import { namesThisMachine } from './loopback.ts';
 // An `import` would read everything that the module exports, and so load an HTTP client: a fifth of a second.
 const { createServer } = process.getBuiltinModule('node:http');
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
@@ -20,7 +20,7 @@ export interface HttpServerOptions {
   /** Names besides those of this machine under which a loopback address also answers. */
   readonly allowedHosts?: readonly string[];
   /** Answers GET for a path, without its query; undefined if there is no such page. */
-  readonly respond: (path: string, accept: string | undefined) => HttpAnswer | Promise<HttpAnswer> | undefined;
+  readonly respond: (path: string, accept: string | undefined) => HttpResponse | Promise<HttpResponse> | undefined;
   /** Gets the error if a page could not be made, or a connection could not be accepted. */
   readonly failed: (error: unknown) => void;
 }
@@ -46,7 +46,7 @@ export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
       keepAliveTimeout: idleMs,
       connectionsCheckingInterval: headersMs / 4,
     },
-    (request, response) => void answer(options, request, response),
+    (request, response) => void respond(options, request, response),
   );
   server.maxConnections = connections;
   server.maxRequestsPerSocket = requestsPerConnection;
@@ -54,8 +54,8 @@ export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     if (!socket.writable || error.code === 'ECONNRESET') socket.destroy();
     else {
-      const refusal = `HTTP/1.1 ${statusOf(error.code)}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
-      socket.end(refusal, () => socket.destroy());
+      const rejection = `HTTP/1.1 ${statusOf(error.code)}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
+      socket.end(rejection, () => socket.destroy());
     }
   });
   return bind(server, options);
@@ -84,7 +84,7 @@ function bind(server: Server, { host, port, failed }: HttpServerOptions): Promis
   });
 }
 
-async function answer(options: HttpServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function respond(options: HttpServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, headers } = request;
   // A client that does not read its answer, or reads very slowly, would keep it in memory.
   const limit = setTimeout(() => response.destroy(), httpLimits.requestMs);
@@ -111,7 +111,7 @@ async function answer(options: HttpServerOptions, request: IncomingMessage, resp
   }
 }
 
-function send(response: ServerResponse, { status, contentType, body }: HttpAnswer): void {
+function send(response: ServerResponse, { status, contentType, body }: HttpResponse): void {
   response.writeHead(status, {
     'Content-Type': contentType,
     'Content-Length': Buffer.byteLength(body),

@@ -57,16 +57,16 @@ export function nativeContext(material: TlsMaterial): NativeContext | null {
   const suites = all.filter((name) => name.startsWith('TLS_'));
   const ciphers = all.filter((name) => !name.startsWith('TLS_'));
   // If all ciphers are for one version of TLS, the other version is not offered, as in Node.
-  const least = ciphers.length === 0 ? 'TLSv1.3' : minVersion;
-  const most = suites.length === 0 ? 'TLSv1.2' : maxVersion;
+  const min = ciphers.length === 0 ? 'TLSv1.3' : minVersion;
+  const max = suites.length === 0 ? 'TLSv1.2' : maxVersion;
   const context = known.tls.context(
     key,
     chain,
     trusted?.join('') ?? '',
     ciphers.join(':'),
     suites.join(':'),
-    tlsVersions[least],
-    tlsVersions[most],
+    tlsVersions[min],
+    tlsVersions[max],
   );
   return context === null ? null : { ...known, context };
 }

@@ -31,7 +31,7 @@ export const tags = {
 
 const isConstructed = 0x20;
 /** The depth of nested elements without a length. No real file comes near it. */
-const mostNested = 32;
+const maxNested = 32;
 
 /** The first element of the bytes. Throws DerError. */
 export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
@@ -55,7 +55,7 @@ export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
 
 /** An element without a length, which ends with two zeros after its elements. */
 function endless(bytes: Uint8Array, at: number, depth: number): Element {
-  if (depth >= mostNested) throw new DerError('its elements are nested too deeply');
+  if (depth >= maxNested) throw new DerError('its elements are nested too deeply');
   let end = at + 2;
   while (bytes[end] !== 0 || bytes[end + 1] !== 0) end += element(bytes, end, depth + 1).whole.length;
   return { tag: bytes[at]!, content: bytes.subarray(at + 2, end), whole: bytes.subarray(at, end + 2) };

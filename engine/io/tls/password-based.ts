@@ -8,7 +8,7 @@ import { decryptRc2 } from './rc2.ts';
 const derive = promisify(pbkdf2);
 
 /** Keytool uses 10,000 iterations and OpenSSL 2,048. Many more would block the thread for seconds. */
-const mostIterations = 5_000_000;
+const maxIterations = 5_000_000;
 
 interface Cipher {
   readonly name: string;
@@ -42,7 +42,7 @@ const pbkdf2Id = '1.2.840.113549.1.5.12';
 /** The number of iterations for a password. Throws DerError. */
 export function boundedCount(from: Element | undefined): number {
   const count = countOf(from);
-  if (count < 1 || count > mostIterations) throw new DerError(`its password is hashed ${count} times`);
+  if (count < 1 || count > maxIterations) throw new DerError(`its password is hashed ${count} times`);
   return count;
 }
 

@@ -14,7 +14,7 @@ export interface KeyEntry {
 }
 
 /** Far above any real store. By mistake, a path may name a log of gigabytes. */
-const mostBytes = 16 * 1024 * 1024;
+const maxBytes = 16 * 1024 * 1024;
 const jceksMagic = 0xcececece;
 const isSequence = 0x30;
 
@@ -89,7 +89,7 @@ async function readStore(settings: StoreSettings, path: string): Promise<Content
 async function contentOf(path: string): Promise<Buffer> {
   try {
     const { size } = await stat(path);
-    if (size > mostBytes)
+    if (size > maxBytes)
       throw new KeyStoreError(`${path} is not a store of keys or certificates: it has ${size} bytes`);
     return await readFile(path);
   } catch (error) {

@@ -20,7 +20,7 @@ import {
 import {
   hasBatchHeader,
   isIntactStoredBatch,
-  leastBatchBytes,
+  minBatchBytes,
   StoredHeader,
 } from '../../protocol/records/old-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
@@ -69,7 +69,7 @@ export async function readBatches(
     let at = 0;
     while (hasBatchHeader(buffer, at, read)) {
       const size = batchSizeBytes(buffer, at);
-      const isInFile = size >= leastBatchBytes(buffer, at) && position + at + size <= sizeBytes;
+      const isInFile = size >= minBatchBytes(buffer, at) && position + at + size <= sizeBytes;
       if (!isInFile) throw corrupt(file, position + at);
       if (at + size > read) break;
       header.open(buffer, at, nextOffset);

@@ -6,7 +6,7 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { CleaningFault } from './cleaning-fault.ts';
 
 /** A record has at least its length, attributes, four varints and a count of headers. */
-const leastRecordBytes = 7;
+const minRecordBytes = 7;
 
 /** The records of a batch, inflated if needed. They can be read several times. */
 export class BatchRecords {
@@ -38,7 +38,7 @@ export class BatchRecords {
     this.#headerAt = at;
     if (!this.#inflate(bytes, at)) return false;
     this.count = batchRecordCount(bytes, at);
-    const isPossible = this.count >= 0 && this.count * leastRecordBytes <= this.sizeBytes;
+    const isPossible = this.count >= 0 && this.count * minRecordBytes <= this.sizeBytes;
     if (!isPossible) throw this.#corrupt('its number of records');
     this.rewind();
     return true;

@@ -16,7 +16,7 @@ import { compressBatch } from '../compress-batch.ts';
 import type { BatchRecords } from './batch-records.ts';
 
 /** Up to this limit, times and their differences are exact as numbers. */
-const mostTimestampMs = 2 ** 51;
+const maxTimestampMs = 2 ** 51;
 /**
  * How much a record can grow when its time is written again: a longer varlong, and a longer length field because of it.
  */
@@ -55,7 +55,7 @@ class KeptRecords {
 
   /** Whether times can be written again exactly. */
   get isExact(): boolean {
-    return this.minTimestampMs >= -mostTimestampMs && this.maxTimestampMs <= mostTimestampMs;
+    return this.minTimestampMs >= -maxTimestampMs && this.maxTimestampMs <= maxTimestampMs;
   }
 }
 
@@ -86,8 +86,8 @@ export class BatchRewriter {
     const codec = batchCodec(bytes, at) as CompressionCodec;
     const hasHorizon = batchHasDeleteHorizon(bytes, at);
     let baseTimestampMs = hasHorizon ? batchBaseTimestamp(bytes, at) : kept.firstTimestampMs;
-    if (horizonMs !== null) baseTimestampMs = Math.min(horizonMs, mostTimestampMs);
-    const isExact = kept.isExact && Math.abs(baseTimestampMs) <= mostTimestampMs;
+    if (horizonMs !== null) baseTimestampMs = Math.min(horizonMs, maxTimestampMs);
+    const isExact = kept.isExact && Math.abs(baseTimestampMs) <= maxTimestampMs;
     const end = this.#writeRecords(records, isExact ? baseTimestampMs : null);
     const made = this.#scratch.subarray(0, end);
     made.set(header);

@@ -9,7 +9,7 @@ import { asPromise } from './batch-reader.ts';
 import { CleaningFault } from './cleaning-fault.ts';
 
 /** A position in an index is an int32. */
-const mostSegmentBytes = 0x7fff_ffff;
+const maxSegmentBytes = 0x7fff_ffff;
 
 /** The result of writing a cleaned segment. */
 export interface WrittenSegment {
@@ -54,8 +54,7 @@ export class CleanedWriter {
 
   async append(batch: Uint8Array): Promise<void> {
     const position = this.#writtenBytes + this.#gatheredBytes;
-    if (position + batch.length > mostSegmentBytes)
-      throw new CleaningFault('too-large', `${this.#file.path}: its size`);
+    if (position + batch.length > maxSegmentBytes) throw new CleaningFault('too-large', `${this.#file.path}: its size`);
     if (this.#gatheredBytes + batch.length > this.#gathered.length) await this.#flush();
     if (batch.length > this.#gathered.length) await this.#write(batch);
     else {

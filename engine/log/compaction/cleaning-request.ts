@@ -89,7 +89,7 @@ export interface CleaningJobs {
   clean(
     root: string,
     request: CleaningRequest,
-    replace: (cleaned: CleanedSegment, answer: (verdict: ReplaceVerdict) => void) => void,
+    replace: (cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
     done: (report: CleaningReport) => void,
   ): CleaningJob;
 }

@@ -13,7 +13,7 @@ const slotDoubles = 3;
  */
 export class OffsetMap {
   readonly slots: number;
-  readonly #most: number;
+  readonly #max: number;
   readonly #words: Uint32Array;
   readonly #offsets: Float64Array;
   readonly #hash: KeyHash;
@@ -31,7 +31,7 @@ export class OffsetMap {
     const limit = Math.floor(Math.min(maxBytes, cleanerLimits.mapBytes) / slotBytes);
     const factor = Math.min(Math.max(loadFactor, 0.01), 0.99);
     this.slots = Math.max(2, Math.min(limit, Math.ceil(keys / factor) + 1));
-    this.#most = Math.max(1, Math.min(this.slots - 1, Math.floor(this.slots * factor)));
+    this.#max = Math.max(1, Math.min(this.slots - 1, Math.floor(this.slots * factor)));
     const buffer = new ArrayBuffer(this.slots * slotBytes);
     this.#words = new Uint32Array(buffer);
     this.#offsets = new Float64Array(buffer);
@@ -45,7 +45,7 @@ export class OffsetMap {
   /** Stores a key's newest offset; offsets only rise. False: the map is full, and nothing was stored. */
   put(bytes: Uint8Array, at: number, length: number, offset: number): boolean {
     assert(offset > this.latestOffset, 'offsets of an offset map go up');
-    if (this.#size >= this.#most) return false;
+    if (this.#size >= this.#max) return false;
     const slot = this.#find(bytes, at, length);
     if (this.#offsets[slot * slotDoubles + 2] === 0) {
       this.#words.set(this.#hash.words, slot * slotWords);

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { eachInOrder, inOrder } from '../continuation.ts';
 import type { EntryTable } from '../entry-table.ts';
 import { fileSuffix, offsetFileName } from '../file-names.ts';
-import { mostTransactionBytes } from '../index-loader.ts';
+import { maxTransactionBytes } from '../index-loader.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
 import { expectGaps } from '../partition-metadata.ts';
@@ -105,7 +105,7 @@ function loadCleaned(state: LogState, segment: Segment, suffixes: readonly strin
     suffixes.filter((suffix) => suffix !== fileSuffix.log),
     (suffix, next) => {
       const path = segment.path(suffix) + fileSuffix.cleaned;
-      state.disk.readFile(path, mostTransactionBytes(segment), (error, bytes) => {
+      state.disk.readFile(path, maxTransactionBytes(segment), (error, bytes) => {
         if (error === null) tables[suffix].adopt(bytes);
         next(error);
       });

@@ -82,12 +82,12 @@ class RunningCleaning implements ActiveCleaning {
     this.#job = this.#jobs.clean(
       this.#state.disk.root,
       request,
-      (cleaned, answer) => this.#replace(cleaned, answer),
+      (cleaned, respond) => this.#replace(cleaned, respond),
       (report) => this.#end(report),
     );
   }
 
-  #replace(cleaned: CleanedSegment, answer: (verdict: ReplaceVerdict) => void): void {
+  #replace(cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void): void {
     const { flushes, environment } = this.#state;
     flushes.run(() =>
       replaceSegments(this.#state, cleaned, (error, verdict) => {
@@ -96,7 +96,7 @@ class RunningCleaning implements ActiveCleaning {
           this.#failure = error.message;
           environment.logger.error({ err: error, log: this.#state.directory }, 'a cleaned segment could not be used');
         }
-        answer(error !== null || this.#isStopped ? 'stop' : verdict);
+        respond(error !== null || this.#isStopped ? 'stop' : verdict);
       }),
     );
   }

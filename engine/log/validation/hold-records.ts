@@ -16,11 +16,11 @@ import { rejectRecords } from './record-errors.ts';
 import type { RecordError, ValidationConfig, ValidationResult } from './validation-types.ts';
 
 /** Waiting records are stored uncompressed, so that each can be read alone. This limits their batch. */
-const mostBatchBytes = 16 * 1024 * 1024;
+const maxBatchBytes = 16 * 1024 * 1024;
 /** A delivered record has one more header, and must still fit into a segment. */
 const roomBytes = 64;
 /** Counting stops here: with one more digit the broker would not know its own header. */
-const mostFailures = 999_999_999_999_999;
+const maxFailures = 999_999_999_999_999;
 const minusSign = 0x2d;
 
 const names = { ...delayHeader, ...deadLetterHeader };
@@ -50,7 +50,7 @@ class Wishes {
       if (Number.isNaN(value)) {
         return `the header ${names[name]} must be ${isCount ? 'a count' : 'milliseconds'} as text, in up to 15 digits`;
       }
-      if (isCount) this.earlierFailures = Math.min(value, mostFailures - 1);
+      if (isCount) this.earlierFailures = Math.min(value, maxFailures - 1);
       else if (name === 'deliverAt') atMs = value;
       else afterMs = value;
     }
@@ -97,7 +97,7 @@ export function holdRecords(
   if (errors.length > 0 || heldCount === 0) return errors.length === 0;
 
   const builder = builderLike(bytes, at);
-  const limitBytes = Math.min(mostBatchBytes, config.segmentBytes - roomBytes);
+  const limitBytes = Math.min(maxBatchBytes, config.segmentBytes - roomBytes);
   const baseTimestamp = view.batchBaseTimestamp(bytes, at);
   cursor.openInflated(bytes, at, records);
   while (cursor.next()) {

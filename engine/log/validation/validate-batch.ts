@@ -18,7 +18,7 @@ import { plainRecordWalk } from './walk-records.ts';
 const { CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE } = errorCode;
 
 /** The smallest size of the oldest message format after the log overhead: anything smaller is not a batch. */
-const leastBatchLength = 14;
+const minBatchLength = 14;
 
 /** For so few records, the loop here is faster than a call of the native one (0.05 us). */
 const fewRecords = 8;
@@ -90,7 +90,7 @@ function largestRecordBytes(records: Uint8Array, count: number): number {
 function checkFrame(bytes: Uint8Array, at: number, length: number, out: ValidationResult): boolean {
   if (length < logOverheadBytes) return refuse(out, INVALID_RECORD, 'no batch');
   const claimed = view.batchLength(bytes, at);
-  if (claimed < leastBatchLength) {
+  if (claimed < minBatchLength) {
     return refuse(out, CORRUPT_MESSAGE, 'batch length', `a batch of ${claimed} bytes is smaller than any can be`);
   }
   if (length <= batchLayout.magic) return refuse(out, INVALID_RECORD, 'no batch');
@@ -110,7 +110,7 @@ function checkFrame(bytes: Uint8Array, at: number, length: number, out: Validati
 function checkTail(bytes: Uint8Array, at: number, length: number, out: ValidationResult): boolean {
   if (length < logOverheadBytes) return false;
   const claimed = view.batchLength(bytes, at);
-  if (claimed < leastBatchLength) return refuse(out, CORRUPT_MESSAGE, 'length of a second batch');
+  if (claimed < minBatchLength) return refuse(out, CORRUPT_MESSAGE, 'length of a second batch');
   if (length <= batchLayout.magic) return false;
   const magic = view.batchMagic(bytes, at);
   if (magic < 0 || magic > view.magicV2) return refuse(out, CORRUPT_MESSAGE, 'magic of a second batch');

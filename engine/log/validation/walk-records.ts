@@ -16,7 +16,7 @@ export const plainRecordWalk: RecordWalk = { walked, walk: walkRecords };
 /** The zig-zag form of the length of a null field. */
 const nullLength = 1;
 /** The size of a record without key, value and headers: attributes and five varints. */
-const leastRecordBytes = 6;
+const minRecordBytes = 6;
 const maxVarintBytes = 5;
 const maxVarlongBytes = 10;
 
@@ -38,7 +38,7 @@ function walkRecords(bytes: Uint8Array, start: number, end: number, count: numbe
       at = after;
     }
     const recordEnd = at + (zigzag >>> 1);
-    if ((zigzag & 1) !== 0 || zigzag < 2 * leastRecordBytes || recordEnd > end) return 'record length';
+    if ((zigzag & 1) !== 0 || zigzag < 2 * minRecordBytes || recordEnd > end) return 'record length';
     // The attributes of a record have no meaning yet.
     zigzag = bytes[++at];
     at++;

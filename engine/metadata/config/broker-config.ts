@@ -193,8 +193,8 @@ export function shardCount(
   memoryBytes = Number.POSITIVE_INFINITY,
 ): number {
   const cores = values.number('millrace.cores') || hostCores;
-  const most = values.number('millrace.shards.max');
-  if (configuredShards !== null && most > 0) return Math.min(configuredShards, most);
+  const max = values.number('millrace.shards.max');
+  if (configuredShards !== null && max > 0) return Math.min(configuredShards, max);
   const wanted = configuredShards === null ? cores - 1 : Math.min(configuredShards, cores);
   return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / memoryBytesPerShard)));
 }

@@ -99,12 +99,12 @@ function atMost(values: ConfigValues, key: string, bound: string): string | null
 
 /** A group's own value against what the broker allows. */
 function outOfRange(key: string, value: number, { min, max }: Range, broker: ConfigValues): string | null {
-  const least = min === null ? Number.NEGATIVE_INFINITY : broker.number(min);
-  const most = max === null ? Number.POSITIVE_INFINITY : broker.number(max);
-  if (value >= least && value <= most) return null;
-  if (min === null) return `${key} must be less than or equal to ${most}`;
-  if (max === null) return `${key} must be greater than or equal to ${least}`;
-  return `${key} must be in the range ${least} to ${most} inclusive.`;
+  const minimum = min === null ? Number.NEGATIVE_INFINITY : broker.number(min);
+  const maximum = max === null ? Number.POSITIVE_INFINITY : broker.number(max);
+  if (value >= minimum && value <= maximum) return null;
+  if (min === null) return `${key} must be less than or equal to ${maximum}`;
+  if (max === null) return `${key} must be greater than or equal to ${minimum}`;
+  return `${key} must be in the range ${minimum} to ${maximum} inclusive.`;
 }
 
 /** What is wrong with a group's own keys, or null. `broker`: the values that hold on the broker. */

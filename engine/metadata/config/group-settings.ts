@@ -18,8 +18,8 @@ export function consumerGroupSettings(
   const msOf = (key: string): number => {
     const text = own?.get(`consumer.${key}`);
     if (text === undefined) return broker.number(`group.consumer.${key}`);
-    const least = broker.number(`group.consumer.min.${key}`);
-    return Math.min(Math.max(Number(text), least), broker.number(`group.consumer.max.${key}`));
+    const min = broker.number(`group.consumer.min.${key}`);
+    return Math.min(Math.max(Number(text), min), broker.number(`group.consumer.max.${key}`));
   };
   return {
     sessionTimeoutMs: msOf('session.timeout.ms'),

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brands.ts';
 import type { PartitionShape, PartitionState, ShapePool } from './partition-state.ts';
 
 /** A topic whose partitions have had more shapes at a time than that is looked at partition by partition. */
-const mostShapesCounted = 32;
+const maxShapesCounted = 32;
 
 /** The committed partitions of one topic: three words and a reference each. */
 export class PartitionBlock {
@@ -118,7 +118,7 @@ export class PartitionBlock {
     this.#shapes[index] = shape;
     if (before === shape || this.#shapeCounts === null) return;
     move(this.#shapeCounts, before, shape);
-    if (this.#shapeCounts.size > mostShapesCounted) this.#shapeCounts = null;
+    if (this.#shapeCounts.size > maxShapesCounted) this.#shapeCounts = null;
   }
 
   #grow(): void {

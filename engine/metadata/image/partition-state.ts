@@ -25,7 +25,7 @@ export interface PartitionState extends PartitionShape {
 export const noLeader: NodeId = -1;
 
 /** Nodes that lead partitions in turn give as many shapes in turn. */
-const mostCompared = 8;
+const maxCompared = 8;
 
 /**
  * Stores equal shapes as one object. A cluster of n brokers with replication factor r has about n^r of them, however
@@ -56,7 +56,7 @@ export class ShapePool {
       this.#shapes.set(key, shape);
     }
     this.#latest.unshift(shape);
-    if (this.#latest.length > mostCompared) this.#latest.pop();
+    if (this.#latest.length > maxCompared) this.#latest.pop();
     return shape;
   }
 

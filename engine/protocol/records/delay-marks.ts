@@ -62,7 +62,7 @@ export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
 }
 
 /** Numbers of so many digits are exact. */
-const mostDigits = 15;
+const maxDigits = 15;
 
 /** The value of the cursor's header as a whole number, without the blanks around it; NaN if it is none. */
 export function headerNumber({
@@ -73,7 +73,7 @@ export function headerNumber({
   let [at, end] = [headerValueAt, headerValueAt + headerValueLength];
   while (at < end && isBlank(bytes[at])) at++;
   while (at < end && isBlank(bytes[end - 1])) end--;
-  if (at >= end || end - at > mostDigits) return Number.NaN;
+  if (at >= end || end - at > maxDigits) return Number.NaN;
   let value = 0;
   for (; at < end; at++) {
     const digit = bytes[at] - 0x30;

@@ -24,14 +24,14 @@ export function oldKeyAt(bytes: Uint8Array, at: number): number {
 }
 
 /** The fewest bytes that a batch of its format has. */
-export function leastBatchBytes(bytes: Uint8Array, at: number): number {
+export function minBatchBytes(bytes: Uint8Array, at: number): number {
   return isOldBatch(bytes, at) ? oldBatchBytes[bytes[at + batchLayout.magic]] : batchHeaderBytes;
 }
 
 /** Whether the header of the batch at `at` lies before `end`. */
 export function hasBatchHeader(bytes: Uint8Array, at: number, end: number): boolean {
   const left = end - at;
-  return left >= batchHeaderBytes || (left >= oldBatchBytes[0] && left >= leastBatchBytes(bytes, at));
+  return left >= batchHeaderBytes || (left >= oldBatchBytes[0] && left >= minBatchBytes(bytes, at));
 }
 
 /** The last offset of a batch of any format. */
@@ -64,7 +64,7 @@ export function storedSum(
 /** Whether a batch of any format, of which all claimed bytes are there, is what its checksum says. */
 export function isIntactStoredBatch(bytes: Uint8Array, at: number, checksum: Checksum): boolean {
   const size = batchSizeBytes(bytes, at);
-  if (size < leastBatchBytes(bytes, at)) return false;
+  if (size < minBatchBytes(bytes, at)) return false;
   const isOld = isOldBatch(bytes, at);
   return storedSum(checksum, isOld, bytes, 0, at + uncheckedBytes(isOld), at + size) === storedCrc(bytes, at);
 }

@@ -1,13 +1,13 @@
 import { batchLayout } from '../batch-layout.ts';
 import { batchMagic, batchSizeBytes, magicV2 } from './batch-view.ts';
-import { leastBatchBytes } from './old-batches.ts';
+import { minBatchBytes } from './old-batches.ts';
 
 /** Why a walk over batches stopped. `partial`: the last batch's bytes are not all there, as at the end of a fetch. */
 export type BatchWalkEnd = 'end' | 'partial' | 'corrupt';
 
 /**
  * Walks the batches of a buffer without allocating: `next()` moves to a batch whose claimed size lies within the bytes
- * and whose magic is 2; checksums are not looked at. With `leastMagic` 0 it takes old batches as well: see old-batches.ts.
+ * and whose magic is 2; checksums are not looked at. With `minMagic` 0 it takes old batches as well: see old-batches.ts.
  *
  *     const walk = new BatchWalk(bytes);
  *     while (walk.next()) use(bytes, walk.at, walk.sizeBytes);
@@ -22,13 +22,13 @@ export class BatchWalk {
   stopped: BatchWalkEnd | null = null;
   readonly bytes: Uint8Array;
   readonly end: number;
-  readonly #leastMagic: number;
+  readonly #minMagic: number;
 
-  constructor(bytes: Uint8Array, start = 0, end = bytes.length, leastMagic = magicV2) {
+  constructor(bytes: Uint8Array, start = 0, end = bytes.length, minMagic = magicV2) {
     this.bytes = bytes;
     this.at = start;
     this.end = end;
-    this.#leastMagic = leastMagic;
+    this.#minMagic = minMagic;
   }
 
   next(): boolean {
@@ -41,8 +41,8 @@ export class BatchWalk {
     if (left <= batchLayout.magic) return this.#stop('partial');
     const size = batchSizeBytes(this.bytes, at);
     const magic = batchMagic(this.bytes, at);
-    const isKnown = magic >= this.#leastMagic && magic <= magicV2;
-    if (!isKnown || size < leastBatchBytes(this.bytes, at)) return this.#stop('corrupt');
+    const isKnown = magic >= this.#minMagic && magic <= magicV2;
+    if (!isKnown || size < minBatchBytes(this.bytes, at)) return this.#stop('corrupt');
     if (size > left) return this.#stop('partial');
     this.sizeBytes = size;
     return true;

@@ -9,7 +9,7 @@ import { batchAttributes, batchLayout, logOverheadBytes } from '../batch-layout.
 import { BatchBuilder } from './batch-builder.ts';
 import { batchBaseOffset, batchSizeBytes } from './batch-view.ts';
 import { readInt32, readInt64 } from './big-endian.ts';
-import { isOldBatch, leastBatchBytes, oldBatchLayout, oldKeyAt } from './old-batches.ts';
+import { isOldBatch, minBatchBytes, oldBatchLayout, oldKeyAt } from './old-batches.ts';
 
 export interface OldRecord {
   /** The record as it is stored, from its offset on. */
@@ -89,7 +89,7 @@ function readInner(inflated: Uint8Array, outerOffset: number): OldRecord[] {
 
 function readOldRecord(bytes: Uint8Array, at: number, end: number): OldRecord {
   const offset = readInt64(bytes, at);
-  if (end - at < leastBatchBytes(bytes, at)) throw corrupt(offset, 'its size');
+  if (end - at < minBatchBytes(bytes, at)) throw corrupt(offset, 'its size');
   const keyAt = oldKeyAt(bytes, at);
   const keyLength = readInt32(bytes, keyAt);
   const valueAt = keyAt + 4 + Math.max(0, keyLength);

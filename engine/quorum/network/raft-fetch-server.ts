@@ -30,10 +30,10 @@ export function serveFetch(
   const asked = onlyPartition(topics, isMetadata, ({ partition }) => partition);
   if (isOtherCluster(services, request.clusterId)) return respond({ errorCode: errorCode.INCONSISTENT_CLUSTER_ID });
   if (asked === undefined) return respond({ errorCode: errorCode.INVALID_REQUEST });
-  const answer = (response: RaftFetchResponse): void => respond(fetchAnswer(services, response, by));
+  const reply = (response: RaftFetchResponse): void => respond(fetchResponse(services, response, by));
   const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch } = asked;
   if (maxWaitMs < 0 || fetchOffset < 0n || lastFetchedEpoch < 0 || currentLeaderEpoch < 0) {
-    return answer(invalidFetch(services));
+    return reply(invalidFetch(services));
   }
   const replicaId = by.version >= replicaStateSince ? request.replicaState.replicaId : request.replicaId;
   const fetch = {
@@ -45,7 +45,7 @@ export function serveFetch(
     highWatermark: Number(asked.highWatermark),
     maxWaitMs,
   } as const;
-  const received = (response: RaftResponse): void => answer(response as RaftFetchResponse);
+  const received = (response: RaftResponse): void => reply(response as RaftFetchResponse);
   services.raft.receive(fetch, received, Math.max(0, maxBytes));
 }
 
@@ -62,7 +62,7 @@ function invalidFetch({ raft }: RaftServices): RaftFetchResponse {
   };
 }
 
-function fetchAnswer(
+function fetchResponse(
   services: RaftServices,
   response: RaftFetchResponse,
   by: AskedBy,
@@ -116,7 +116,7 @@ export function serveFetchSnapshot(
     snapshot: { offset: Number(first.snapshotId.endOffset), epoch: first.snapshotId.epoch },
     positionBytes: Number(first.position),
   } as const;
-  const answered = (response: RaftResponse): void => {
+  const onResponse = (response: RaftResponse): void => {
     if (response.kind !== 'fetch-snapshot') return;
     const { leaderId, epoch, snapshot } = response;
     const partition = {
@@ -133,5 +133,5 @@ export function serveFetchSnapshot(
       ...nodesSince(1, services, leaderId, by),
     });
   };
-  services.raft.receive(fetch, answered, Math.max(0, request.maxBytes));
+  services.raft.receive(fetch, onResponse, Math.max(0, request.maxBytes));
 }

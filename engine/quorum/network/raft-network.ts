@@ -6,7 +6,7 @@ import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { RaftRequest, RaftResponse, VoteRequest } from '../../raft/types.ts';
 import { askApiVersions, type VersionRange } from '../../rpc/api-versions.ts';
 import { RpcClient } from '../../rpc/rpc-client.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { ServedVersions } from '../../rpc/served-versions.ts';
 import { MetadataCorruptError } from '../raft-records.ts';
 import type { AddressBook, ControllerAddress } from './address-book.ts';
@@ -17,14 +17,14 @@ export type ConnectTo = (address: ControllerAddress, events: TransportEvents, co
 
 /** Gets the results of requests; this is the driver. */
 export interface RaftAsker {
-  answered(correlation: number, response: RaftResponse): void;
-  unanswered(correlation: number): void;
+  onResponse(correlation: number, response: RaftResponse): void;
+  pending(correlation: number): void;
 }
 
 export interface RaftNetworkOptions {
   readonly book: AddressBook;
   readonly connect: ConnectTo;
-  readonly logIn?: RpcLogIn | undefined;
+  readonly authentication?: RpcAuthentication | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly clientId: string;
@@ -37,7 +37,7 @@ export interface RaftNetworkOptions {
 }
 
 /** More than an answer has beside the bytes of records or of a snapshot. */
-const answerOverheadBytes = 64 * 1024;
+const responseOverheadBytes = 64 * 1024;
 /** A leader always sends at least one whole batch, whatever limit the request has. */
 const largestBatchBytes = 16 * 1024 * 1024;
 
@@ -62,11 +62,11 @@ export class RaftNetwork {
     const { asker, clock } = this.#options;
     const peer = this.#peer(to);
     if (peer === null) {
-      clock.schedule(0, () => asker.unanswered(correlation));
+      clock.schedule(0, () => asker.pending(correlation));
       return;
     }
     peer.served.choose(rpcOf(request), (version) => {
-      if (version === null) asker.unanswered(correlation);
+      if (version === null) asker.pending(correlation);
       else if (version >= 0) this.#ask(correlation, to, peer, request, version);
       else if (request.kind === 'vote' && request.preVote) this.#askOlder(correlation, to, peer, request);
       else this.#cannotAsk(correlation, to, peer, request);
@@ -83,19 +83,19 @@ export class RaftNetwork {
     // Since the node told its versions it may have gone away, or come back as a newer release.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
-      if (version === null) asker.unanswered(correlation);
+      if (version === null) asker.pending(correlation);
       else if (version < 0) this.#cannotAsk(correlation, to, peer, preVote);
       else if (version >= rpcOf(preVote).lowestVersion) this.#ask(correlation, to, peer, preVote, version);
       else {
         const { epoch } = preVote;
-        asker.answered(correlation, { kind: 'vote', error: 'none', leaderId: -1, epoch, granted: true });
+        asker.onResponse(correlation, { kind: 'vote', error: 'none', leaderId: -1, epoch, granted: true });
       }
     });
   }
 
   #cannotAsk(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
     this.#complain(to, peer, `it does not serve api ${rpcOf(request).apiKey} in a version that is known here`);
-    this.#options.asker.unanswered(correlation);
+    this.#options.asker.pending(correlation);
   }
 
   /** The levels of kraft.version that a possible new voter knows; null if it does not answer. */
@@ -136,35 +136,35 @@ export class RaftNetwork {
       connect: (events, connected) => connect(address, events, connected),
       clock,
       clientId,
-      maxResponseBytes: askedBytes + answerOverheadBytes,
-      logIn: this.#options.logIn,
+      maxResponseBytes: askedBytes + responseOverheadBytes,
+      authentication: this.#options.authentication,
     });
   }
 
   #ask(correlation: number, to: NodeId, peer: Peer, request: RaftRequest, version: number): void {
     const { asker, book, wire, requestTimeoutMs } = this.#options;
     const body = encodeRaftRequest(request, version, wire);
-    peer.client.send(rpcOf(request).apiKey, version, body, requestTimeoutMs, (answer) => {
-      if (answer === null) {
+    peer.client.send(rpcOf(request).apiKey, version, body, requestTimeoutMs, (response) => {
+      if (response === null) {
         // The node may run another release when the connection is made again.
         peer.served.forget();
-        asker.unanswered(correlation);
+        asker.pending(correlation);
         return;
       }
-      const decoded = this.#decode(to, peer, request, answer, version);
+      const decoded = this.#decode(to, peer, request, response, version);
       if (decoded === null) {
-        asker.unanswered(correlation);
+        asker.pending(correlation);
         return;
       }
       peer.complaint = '';
       if (decoded.leaderEndpoint !== null) book.learnAddress(decoded.response.leaderId, decoded.leaderEndpoint);
-      asker.answered(correlation, decoded.response);
+      asker.onResponse(correlation, decoded.response);
     });
   }
 
-  #decode(to: NodeId, peer: Peer, request: RaftRequest, answer: Uint8Array, version: number) {
+  #decode(to: NodeId, peer: Peer, request: RaftRequest, response: Uint8Array, version: number) {
     try {
-      const decoded = decodeRaftResponse(request, answer, version, this.#options.wire.checksum);
+      const decoded = decodeRaftResponse(request, response, version, this.#options.wire.checksum);
       if (decoded === null) this.#complain(to, peer, `it refuses the request ${request.kind}`);
       return decoded;
     } catch (error) {

@@ -24,7 +24,7 @@ export interface RaftReplica {
   readonly local: ReplicaKey;
   leaderId(): NodeId;
   epoch(): LeaderEpoch;
-  receive(request: RaftRequest, answer: (response: RaftResponse) => void, maxBytes?: number): void;
+  receive(request: RaftRequest, respond: (response: RaftResponse) => void, maxBytes?: number): void;
 }
 
 export interface RaftServices {
@@ -61,7 +61,7 @@ function leaderNodes(
 
 const ofMetadata = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
 
-function refusal(services: RaftServices, request: { readonly clusterId: string | null }): number {
+function errorOf(services: RaftServices, request: { readonly clusterId: string | null }): number {
   return isOtherCluster(services, request.clusterId) ? errorCode.INCONSISTENT_CLUSTER_ID : errorCode.INVALID_REQUEST;
 }
 
@@ -73,7 +73,7 @@ function voterKey({ raft }: RaftServices, id: NodeId, directoryId: Uuid): Replic
 export function serveVote(services: RaftServices, request: VoteRequest, by: AskedBy, respond: Responds<VoteResponse>) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: refusal(services, request) });
+    return respond({ errorCode: errorOf(services, request) });
   }
   const { replicaId, replicaDirectoryId, replicaEpoch, lastOffsetEpoch, lastOffset, preVote } = partition;
   const vote = {
@@ -88,8 +88,8 @@ export function serveVote(services: RaftServices, request: VoteRequest, by: Aske
   services.raft.receive(vote, (response) => {
     const { error, leaderId, epoch } = response;
     const voteGranted = response.kind === 'vote' && response.granted;
-    const answer = { partitionIndex: 0, errorCode: raftErrorCode(error), leaderId, leaderEpoch: epoch, voteGranted };
-    respond({ topics: ofMetadata(answer), ...nodesSince(1, services, leaderId, by) });
+    const result = { partitionIndex: 0, errorCode: raftErrorCode(error), leaderId, leaderEpoch: epoch, voteGranted };
+    respond({ topics: ofMetadata(result), ...nodesSince(1, services, leaderId, by) });
   });
 }
 
@@ -101,15 +101,15 @@ export function serveBeginEpoch(
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: refusal(services, request) });
+    return respond({ errorCode: errorOf(services, request) });
   }
   const { leaderId, leaderEpoch, voterDirectoryId } = partition;
   const endpoints = request.leaderEndpoints.map(({ name, host, port }) => ({ name, host, port }));
   const voter = voterKey(services, request.voterId, voterDirectoryId);
   services.raft.receive({ kind: 'begin-epoch', leaderId, epoch: leaderEpoch, voter, endpoints }, (response) => {
     if (response.error === 'none') services.learn(leaderId, endpoints);
-    const answer = { partitionIndex: 0, ...quorumFields(response) };
-    respond({ topics: ofMetadata(answer), ...nodesSince(1, services, response.leaderId, by) });
+    const result = { partitionIndex: 0, ...quorumFields(response) };
+    respond({ topics: ofMetadata(result), ...nodesSince(1, services, response.leaderId, by) });
   });
 }
 
@@ -121,7 +121,7 @@ export function serveEndEpoch(
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: refusal(services, request) });
+    return respond({ errorCode: errorOf(services, request) });
   }
   const { leaderId, leaderEpoch, preferredSuccessors, preferredCandidates } = partition;
   const preferred =
@@ -132,8 +132,8 @@ export function serveEndEpoch(
         }))
       : preferredSuccessors.map((id) => ({ id, directoryId: zeroUuid }));
   services.raft.receive({ kind: 'end-epoch', leaderId, epoch: leaderEpoch, preferred }, (response) => {
-    const answer = { partitionIndex: 0, ...quorumFields(response) };
-    respond({ topics: ofMetadata(answer), ...nodesSince(1, services, response.leaderId, by) });
+    const result = { partitionIndex: 0, ...quorumFields(response) };
+    respond({ topics: ofMetadata(result), ...nodesSince(1, services, response.leaderId, by) });
   });
 }
 
@@ -143,17 +143,17 @@ export function serveUpdateVoter(
   by: AskedBy,
   respond: Responds<UpdateRaftVoterResponse>,
 ) {
-  const answer = (code: number, leaderId: NodeId, epoch: LeaderEpoch): void => {
+  const reply = (code: number, leaderId: NodeId, epoch: LeaderEpoch): void => {
     const [node] = leaderNodes(services, leaderId, by);
     const currentLeader = { leaderId, leaderEpoch: epoch, host: node?.host ?? '', port: node?.port ?? 0 };
     respond({ errorCode: code, currentLeader });
   };
   const { raft } = services;
   if (isOtherCluster(services, request.clusterId)) {
-    return answer(errorCode.INCONSISTENT_CLUSTER_ID, raft.leaderId(), raft.epoch());
+    return reply(errorCode.INCONSISTENT_CLUSTER_ID, raft.leaderId(), raft.epoch());
   }
   const endpoints = voterEndpoints(request.listeners);
-  if (endpoints === null) return answer(errorCode.INVALID_REQUEST, raft.leaderId(), raft.epoch());
+  if (endpoints === null) return reply(errorCode.INVALID_REQUEST, raft.leaderId(), raft.epoch());
   const { minSupportedVersion, maxSupportedVersion } = request.kRaftVersionFeature;
   const voter = {
     id: request.voterId,
@@ -163,7 +163,7 @@ export function serveUpdateVoter(
     maxKraftVersion: maxSupportedVersion,
   };
   raft.receive({ kind: 'update-voter', epoch: request.currentLeaderEpoch, voter }, ({ error, leaderId, epoch }) =>
-    answer(raftErrorCode(error), leaderId, epoch),
+    reply(raftErrorCode(error), leaderId, epoch),
   );
 }
 

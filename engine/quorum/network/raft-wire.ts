@@ -53,7 +53,7 @@ export interface RaftWireSettings {
   readonly endpoints: readonly VoterEndpoint[];
 }
 
-export interface RaftAnswer {
+export interface RaftResponseMessage {
   readonly response: RaftResponse;
   /** The leader's address for the listener that was asked; null if the answer does not have it. */
   readonly leaderEndpoint: { readonly host: string; readonly port: number } | null;
@@ -212,26 +212,30 @@ export function decodeRaftResponse(
   body: Uint8Array,
   version: number,
   checksum: Checksum,
-): RaftAnswer | null {
+): RaftResponseMessage | null {
   const reader = new Reader(body);
   switch (request.kind) {
     case 'vote': {
       const message = decodeVoteResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return answered(message.nodeEndpoints, { kind: 'vote', ...quorumOf(partition), granted: partition.voteGranted });
+      return onResponse(message.nodeEndpoints, {
+        kind: 'vote',
+        ...quorumOf(partition),
+        granted: partition.voteGranted,
+      });
     }
     case 'begin-epoch': {
       const message = decodeBeginQuorumEpochResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return answered(message.nodeEndpoints, { kind: 'begin-epoch', ...quorumOf(partition) });
+      return onResponse(message.nodeEndpoints, { kind: 'begin-epoch', ...quorumOf(partition) });
     }
     case 'end-epoch': {
       const message = decodeEndQuorumEpochResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return answered(message.nodeEndpoints, { kind: 'end-epoch', ...quorumOf(partition) });
+      return onResponse(message.nodeEndpoints, { kind: 'end-epoch', ...quorumOf(partition) });
     }
     case 'fetch':
       return fetched(reader, version, checksum);
@@ -251,21 +255,21 @@ export function decodeRaftResponse(
 }
 
 /** These answers do not name the leader. */
-function changed(code: number): RaftAnswer {
+function changed(code: number): RaftResponseMessage {
   return {
     response: { kind: 'change-voters', error: raftErrorOf(code), leaderId: -1, epoch: -1 },
     leaderEndpoint: null,
   };
 }
 
-function fetched(reader: Reader, version: number, checksum: Checksum): RaftAnswer | null {
+function fetched(reader: Reader, version: number, checksum: Checksum): RaftResponseMessage | null {
   const { errorCode, responses, nodeEndpoints } = decodeFetchResponse(reader, version);
   const isMetadata = (at: number): boolean => responses[at]!.topicId === metadataTopicId;
   const partition =
     errorCode === 0 ? onlyPartition(responses, isMetadata, ({ partitionIndex }) => partitionIndex) : undefined;
   if (partition === undefined) return null;
   const { divergingEpoch, snapshotId, records } = partition;
-  return answered(nodeEndpoints, {
+  return onResponse(nodeEndpoints, {
     kind: 'fetch',
     error: raftErrorOf(partition.errorCode),
     leaderId: partition.currentLeader.leaderId,
@@ -282,12 +286,12 @@ function named({ endOffset, epoch }: { readonly endOffset: bigint; readonly epoc
   return endOffset < 0n && epoch < 0 ? null : { offset: Number(endOffset), epoch };
 }
 
-function snapshotFetched(reader: Reader, version: number): RaftAnswer | null {
+function snapshotFetched(reader: Reader, version: number): RaftResponseMessage | null {
   const { errorCode, topics, nodeEndpoints } = decodeFetchSnapshotResponse(reader, version);
   const isMetadata = (at: number): boolean => topics[at]!.name === metadataTopicName;
   const partition = errorCode === 0 ? onlyPartition(topics, isMetadata, ({ index }) => index) : undefined;
   if (partition === undefined) return null;
-  return answered(nodeEndpoints, {
+  return onResponse(nodeEndpoints, {
     kind: 'fetch-snapshot',
     error: raftErrorOf(partition.errorCode),
     leaderId: partition.currentLeader.leaderId,
@@ -303,10 +307,10 @@ function quorumOf(partition: { readonly errorCode: number; readonly leaderId: nu
   return { error: raftErrorOf(partition.errorCode), leaderId: partition.leaderId, epoch: partition.leaderEpoch };
 }
 
-function answered(
+function onResponse(
   nodes: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[],
   response: RaftResponse,
-): RaftAnswer {
+): RaftResponseMessage {
   const leader = nodes.find(({ nodeId }) => nodeId >= 0 && nodeId === response.leaderId);
   return { response, leaderEndpoint: leader === undefined ? null : { host: leader.host, port: leader.port } };
 }

@@ -21,7 +21,7 @@ export interface VoterChangeServices {
     readonly role: string;
     readonly voters: readonly Voter[];
     readonly kraftVersion: number;
-    receive(request: ChangeVotersRequest, answer: (response: RaftResponse) => void): void;
+    receive(request: ChangeVotersRequest, respond: (response: RaftResponse) => void): void;
   };
   /** The levels of kraft.version that the node at the address knows; null if it does not answer. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null>;
@@ -74,8 +74,8 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
   const { decodeAddRaftVoterRequest } = await import('../../protocol/generated/add-raft-voter-request.js');
   const request = decodeAddRaftVoterRequest(new Reader(body), version);
   const { raft } = services;
-  const refusal = refusalOf(services, request, 'Add');
-  if (refusal !== null) return refusal;
+  const error = errorOf(services, request, 'Add');
+  if (error !== null) return error;
   const endpoints = voterEndpoints(request.listeners);
   const key = keyText(request);
   if (endpoints === null) return invalid(`The endpoints for the new voter ${key} are too long`);
@@ -116,15 +116,15 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
 async function remove(services: VoterChangeServices, version: number, body: Uint8Array): Promise<Outcome> {
   const { decodeRemoveRaftVoterRequest } = await import('../../protocol/generated/remove-raft-voter-request.js');
   const request = decodeRemoveRaftVoterRequest(new Reader(body), version);
-  const refusal = refusalOf(services, request, 'Remove');
-  if (refusal !== null) return refusal;
+  const error = errorOf(services, request, 'Remove');
+  if (error !== null) return error;
   const voter: ReplicaKey = { id: request.voterId, directoryId: request.voterDirectoryId };
   return ask(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
     removalError(services, error, keyText(request)),
   );
 }
 
-function refusalOf(
+function errorOf(
   services: VoterChangeServices,
   request: Pick<AddRaftVoterRequest & RemoveRaftVoterRequest, 'clusterId' | 'voterId' | 'voterDirectoryId'>,
   what: string,

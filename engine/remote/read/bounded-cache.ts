@@ -7,7 +7,7 @@ export interface Cached {
 }
 
 export interface CacheBounds {
-  mostBytes(): number;
+  maxBytes(): number;
   /** An unused entry is not evicted for another one during this time. */
   readonly promisedMs: number;
   /** How long an entry stays after its last use. */
@@ -68,8 +68,8 @@ export class BoundedCache {
   }
 
   private makeRoom(bytes: number): boolean {
-    const mostBytes = this.bounds.mostBytes();
-    const lacks = (): boolean => this.heldBytes + bytes > mostBytes;
+    const maxBytes = this.bounds.maxBytes();
+    const lacks = (): boolean => this.heldBytes + bytes > maxBytes;
     this.dropOlder(this.used, 0, lacks);
     this.dropOlder(this.unused, this.bounds.promisedMs, lacks);
     return !lacks();

@@ -1,7 +1,7 @@
 import { findTimeInBatch, noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import type { AgreedSegment, PartitionCatalogue } from '../partition-catalogue.ts';
-import type { AskingLog, TimeQuestion } from './questions.ts';
+import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
+import type { AskingLog, TimeRequest } from './questions.ts';
 import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 
 /** The time index leads close to the record, so little is read at a time. */
@@ -11,13 +11,13 @@ const scanBytes = 256 * 1024;
 export async function findTime(
   reader: SegmentReader,
   codecs: RecordCodecs,
-  catalogue: PartitionCatalogue,
-  { log, timestampMs, isGreatest }: TimeQuestion,
+  catalog: PartitionCatalog,
+  { log, timestampMs, isGreatest }: TimeRequest,
 ): Promise<OffsetAndTimestamp> {
   let wantedMs = timestampMs;
   if (isGreatest)
-    for (const { segment } of rangesOf(catalogue, log)) wantedMs = Math.max(wantedMs, segment.maxTimestampMs);
-  for (const range of rangesOf(catalogue, log)) {
+    for (const { segment } of rangesOf(catalog, log)) wantedMs = Math.max(wantedMs, segment.maxTimestampMs);
+  for (const range of rangesOf(catalog, log)) {
     if (range.segment.maxTimestampMs < wantedMs) continue;
     const found = await findInSegment(reader, codecs, range, wantedMs);
     if (found === null) continue;
@@ -27,9 +27,9 @@ export async function findTime(
   return noSuchOffset;
 }
 
-function* rangesOf(catalogue: PartitionCatalogue, log: AskingLog): Generator<SegmentRange> {
+function* rangesOf(catalog: PartitionCatalog, log: AskingLog): Generator<SegmentRange> {
   for (let offset = log.logStartOffset; offset < log.localLogStartOffset; ) {
-    const found: AgreedSegment | undefined = catalogue.next(offset, log);
+    const found: AgreedSegment | undefined = catalog.next(offset, log);
     if (found === undefined) return;
     yield { segment: found.segment, offset, bound: found.endOffset + 1 };
     offset = found.endOffset + 1;

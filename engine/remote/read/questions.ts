@@ -15,7 +15,7 @@ export interface AskingLog extends TieredPartition, Lineage {
 /** The extra bytes that a read fetches, for the batches between an index entry and the requested offset. */
 export const searchBytes = 8 * 1024;
 
-export interface PageQuestion {
+export interface TieredPageRequest {
   readonly log: AskingLog;
   readonly offset: number;
   /** No record from this offset on is read. */
@@ -46,18 +46,18 @@ export interface ReadPage {
  * - `throttled`: the fetch quota is used up.
  * - `failed`: the store has failed, its bytes are damaged, or no segment with this offset is listed.
  */
-export interface ReadRefusal {
-  readonly refusal: 'absent' | 'loading' | 'busy' | 'throttled' | 'failed';
+export interface ReadRejection {
+  readonly error: 'absent' | 'loading' | 'busy' | 'throttled' | 'failed';
 }
 
-export interface TimeQuestion {
+export interface TimeRequest {
   readonly log: AskingLog;
   readonly timestampMs: number;
   /** Looks for the greatest timestamp, if that is at least `timestampMs`. */
   readonly isGreatest: boolean;
 }
 
-export interface BeginningQuestion extends TieredPartition {
+export interface BeginningRequest extends TieredPartition {
   /** A record of the leader's log, and its epoch. */
   readonly offset: number;
   readonly epoch: number;
@@ -70,14 +70,14 @@ export interface TierBeginning {
   readonly producerSnapshot: Uint8Array;
 }
 
-export const pageService: Service<PageQuestion, ReadPage | ReadRefusal> = { name: 'read.page' };
+export const pageService: Service<TieredPageRequest, ReadPage | ReadRejection> = { name: 'read.page' };
 /** Offset -1: no record below the local start has such a time. */
-export const timeService: Service<TimeQuestion, OffsetAndTimestamp | ReadRefusal> = { name: 'read.time' };
-export const beginningService: Service<BeginningQuestion, TierBeginning | ReadRefusal> = { name: 'read.beginning' };
+export const timeService: Service<TimeRequest, OffsetAndTimestamp | ReadRejection> = { name: 'read.time' };
+export const beginningService: Service<BeginningRequest, TierBeginning | ReadRejection> = { name: 'read.beginning' };
 /** The highest offset in the tier; -1 if it has none. */
-export const highestService: Service<AskingLog, { readonly offset: number } | ReadRefusal> = { name: 'read.highest' };
+export const highestService: Service<AskingLog, { readonly offset: number } | ReadRejection> = { name: 'read.highest' };
 /** The greatest timestamp of the segment with an offset. The store is not asked. */
 export const ageService: Service<
   { readonly log: AskingLog; readonly offset: number },
-  { readonly timestampMs: number } | ReadRefusal
+  { readonly timestampMs: number } | ReadRejection
 > = { name: 'read.age' };

@@ -6,7 +6,7 @@ export interface ReadLimits {
   /** remote.log.reader.threads */
   readonly atOnce: number;
   /** remote.log.reader.max.pending.tasks */
-  readonly mostWaiting: number;
+  readonly maxWaiting: number;
   /** remote.log.manager.fetch.max.bytes.per.second */
   readonly bytesPerSecond: number;
   /** The time over which that rate is measured. */
@@ -25,7 +25,7 @@ export class ReadLimiter {
   }
 
   get isFull(): boolean {
-    return this.slots.waitingCount >= this.limits().mostWaiting;
+    return this.slots.waitingCount >= this.limits().maxWaiting;
   }
 
   get isThrottled(): boolean {

@@ -1,44 +1,44 @@
 import { StoreError } from '../../base/object-store.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
-import type { AgreedSegment, PartitionCatalogue } from '../partition-catalogue.ts';
-import type { AskingLog, PageQuestion, ReadPage } from './questions.ts';
+import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
+import type { AskingLog, ReadPage, TieredPageRequest } from './questions.ts';
 import type { SegmentReader } from './segment-reader.ts';
 
 /** How many segments after the current one are read ahead, however small they are. */
-const mostSegmentsAhead = 4;
+const maxSegmentsAhead = 4;
 
 /** The segment that has this offset in the history of the log. */
 export function segmentWith(
-  catalogue: PartitionCatalogue | undefined,
+  catalog: PartitionCatalog | undefined,
   log: AskingLog,
   offset: number,
 ): AgreedSegment | undefined {
-  const found = catalogue?.next(offset, log);
+  const found = catalog?.next(offset, log);
   return found !== undefined && found.segment.startOffset <= offset ? found : undefined;
 }
 
 /** Reads from the segment `first`, which has the offset. A page ends with its segment at the latest. */
 export async function readPage(
   reader: SegmentReader,
-  catalogue: PartitionCatalogue,
+  catalog: PartitionCatalog,
   first: AgreedSegment,
-  question: PageQuestion,
+  request: TieredPageRequest,
 ): Promise<ReadPage> {
-  const { log, offset, maxBytes, aheadBytes } = question;
+  const { log, offset, maxBytes, aheadBytes } = request;
   const { segment } = first;
   const position = await reader.positionFor(segment, offset);
-  if (aheadBytes > 0) readAhead(reader, catalogue, log, first, position, maxBytes + aheadBytes);
-  const range = { segment, offset, bound: Math.min(question.bound, first.endOffset + 1) };
-  const { bytes, upTo, hasDelayMarks, hasTransactions } = await reader.read(range, position, maxBytes, question.into);
+  if (aheadBytes > 0) readAhead(reader, catalog, log, first, position, maxBytes + aheadBytes);
+  const range = { segment, offset, bound: Math.min(request.bound, first.endOffset + 1) };
+  const { bytes, upTo, hasDelayMarks, hasTransactions } = await reader.read(range, position, maxBytes, request.into);
   const aborted: AbortedTransaction[] = [];
-  const needsAborted = question.readsCommitted && hasTransactions;
-  const markersFrom = needsAborted ? await collectAborted(reader, catalogue, log, offset, upTo, aborted) : -1;
+  const needsAborted = request.readsCommitted && hasTransactions;
+  const markersFrom = needsAborted ? await collectAborted(reader, catalog, log, offset, upTo, aborted) : -1;
   return { bytes, upTo, hasDelayMarks, aborted, markersFrom };
 }
 
 function readAhead(
   reader: SegmentReader,
-  catalogue: PartitionCatalogue,
+  catalog: PartitionCatalog,
   log: AskingLog,
   first: AgreedSegment,
   position: number,
@@ -46,12 +46,12 @@ function readAhead(
 ): void {
   let current: AgreedSegment | undefined = first;
   let [startBytes, leftBytes] = [position, lengthBytes];
-  for (let count = 0; current !== undefined && leftBytes > 0 && count <= mostSegmentsAhead; count++) {
+  for (let count = 0; current !== undefined && leftBytes > 0 && count <= maxSegmentsAhead; count++) {
     if (!reader.bytes.readAhead(current.segment, startBytes, leftBytes)) return;
     leftBytes -= current.segment.sizeBytes - startBytes;
     startBytes = 0;
     const next: number = current.endOffset + 1;
-    current = next < log.localLogStartOffset ? segmentWith(catalogue, log, next) : undefined;
+    current = next < log.localLogStartOffset ? segmentWith(catalog, log, next) : undefined;
     // Only the index tells where the reader will enter a segment that overlaps the one before.
     if (current?.segment.startOffset !== next) return;
   }
@@ -63,7 +63,7 @@ function readAhead(
  */
 async function collectAborted(
   reader: SegmentReader,
-  catalogue: PartitionCatalogue,
+  catalog: PartitionCatalog,
   log: AskingLog,
   from: number,
   upTo: number,
@@ -71,7 +71,7 @@ async function collectAborted(
 ): Promise<number> {
   let offset = from;
   while (offset < log.localLogStartOffset) {
-    const current = segmentWith(catalogue, log, offset);
+    const current = segmentWith(catalog, log, offset);
     if (current === undefined) {
       const name = `${log.topic}-${log.partition}`;
       throw new StoreError(

@@ -8,7 +8,7 @@ import { Slab } from './slab.ts';
 const mib = 1024 * 1024;
 /** Read-ahead uses one request for each range of this size, aligned as the chunks of Aiven's layout usually are. */
 const spanBytes = 4 * mib;
-const mostKeptBytes = 64 * mib;
+const maxKeptBytes = 64 * mib;
 /** The cache may exceed its size by this much for reads that a consumer is waiting for. */
 const spareBytes = 16 * mib;
 
@@ -27,7 +27,7 @@ export class SegmentBytes {
   private readonly host: Pick<TierParts, 'store' | 'clock' | 'spent'>;
   private readonly limiter: ReadLimiter;
   private readonly cache: BoundedCache;
-  private readonly slab = new Slab(mostKeptBytes + spareBytes, ArrayBuffer);
+  private readonly slab = new Slab(maxKeptBytes + spareBytes, ArrayBuffer);
   /** A copy to shared memory is ten times slower unless both ends are aligned, so the parts are joined here first. */
   private joined = new Uint8Array(0);
   /** By segment id. The spans of a segment do not overlap. */
@@ -37,7 +37,7 @@ export class SegmentBytes {
     const { clock } = host;
     this.host = host;
     this.limiter = limiter;
-    this.cache = new BoundedCache(clock, { mostBytes: () => mostKeptBytes, promisedMs: 5000, keptMs: () => 30_000 });
+    this.cache = new BoundedCache(clock, { maxBytes: () => maxKeptBytes, promisedMs: 5000, keptMs: () => 30_000 });
   }
 
   /** A copy of the bytes in this range, which ends with the segment at the latest. It lies in `into` if it fits. */

@@ -7,7 +7,7 @@ import {
   hasBatchHeader,
   isIntactStoredBatch,
   isOldBatch,
-  leastBatchBytes,
+  minBatchBytes,
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
 import type { RemoteSegment } from '../segment-metadata.ts';
@@ -15,7 +15,7 @@ import { searchBytes } from './questions.ts';
 import { damaged, type SegmentBytes } from './segment-bytes.ts';
 import type { TieredIndexes } from './tiered-indexes.ts';
 
-const mostRememberedEnds = 4096;
+const maxRememberedEnds = 4096;
 
 /** Whole batches of one segment, whose checksums and offsets were checked. */
 export interface CheckedBatches {
@@ -98,8 +98,8 @@ export class SegmentReader {
 
   private sizeOf(segment: RemoteSegment, bytes: Uint8Array, at: number, position: number): number {
     const sizeBytes = hasBatchHeader(bytes, at, bytes.length) ? batchSizeBytes(bytes, at) : 0;
-    const mostBytes = Math.min(segment.sizeBytes - position, limits.oversizeBytes);
-    if (sizeBytes > 0 && sizeBytes >= leastBatchBytes(bytes, at) && sizeBytes <= mostBytes) return sizeBytes;
+    const maxBytes = Math.min(segment.sizeBytes - position, limits.oversizeBytes);
+    if (sizeBytes > 0 && sizeBytes >= minBatchBytes(bytes, at) && sizeBytes <= maxBytes) return sizeBytes;
     throw this.damagedAt(segment, position, 'no batch begins');
   }
 
@@ -112,9 +112,9 @@ export class SegmentReader {
       if (at + sizeBytes > bytes.length) break;
       const lastOffset = storedLastOffset(bytes, at);
       // The checksum does not cover the base offset.
-      const leastOffset = at === 0 ? segment.startOffset : upTo;
+      const minOffset = at === 0 ? segment.startOffset : upTo;
       const isInPlace =
-        batchBaseOffset(bytes, at) >= leastOffset && lastOffset >= upTo && lastOffset <= segment.endOffset;
+        batchBaseOffset(bytes, at) >= minOffset && lastOffset >= upTo && lastOffset <= segment.endOffset;
       if (!isInPlace || !isIntactStoredBatch(bytes, at, this.checksum)) {
         if (at > 0) break;
         throw this.damagedAt(segment, startBytes, `a batch has ${isInPlace ? 'a wrong checksum' : 'wrong offsets'}`);
@@ -131,7 +131,7 @@ export class SegmentReader {
     const endBytes = startBytes + at;
     if (endBytes >= segment.sizeBytes) upTo = bound;
     else if (at > 0) this.ends.set(`${segment.segmentId}/${upTo}`, endBytes);
-    if (this.ends.size > mostRememberedEnds) this.ends.delete(this.ends.keys().next().value!);
+    if (this.ends.size > maxRememberedEnds) this.ends.delete(this.ends.keys().next().value!);
     return { bytes: bytes.subarray(0, at), upTo, hasDelayMarks, hasTransactions };
   }
 

@@ -13,15 +13,15 @@ import { findTime } from './find-time.ts';
 import {
   type AskingLog,
   ageService,
-  type BeginningQuestion,
+  type BeginningRequest,
   beginningService,
   highestService,
-  type PageQuestion,
   pageService,
   type ReadPage,
-  type ReadRefusal,
+  type ReadRejection,
   type TierBeginning,
-  type TimeQuestion,
+  type TieredPageRequest,
+  type TimeRequest,
   timeService,
 } from './questions.ts';
 import { ReadLimiter } from './read-limiter.ts';
@@ -31,9 +31,9 @@ import { SegmentReader } from './segment-reader.ts';
 import { TieredIndexes } from './tiered-indexes.ts';
 
 /** Apache Kafka keeps a gibibyte of indexes on disk. Here they lie in memory, so there is a lower limit, too. */
-const mostIndexBytes = 64 * 1024 * 1024;
+const maxIndexBytes = 64 * 1024 * 1024;
 
-const loading: ReadRefusal = { refusal: 'loading' };
+const loading: ReadRejection = { error: 'loading' };
 
 /** What reads need of the remote thread. */
 export type ReadHost = Pick<
@@ -55,7 +55,7 @@ export class TierReads {
     const number = (name: string): number => host.settings().number(name);
     this.limiter = new ReadLimiter(clock, () => ({
       atOnce: number('remote.log.reader.threads'),
-      mostWaiting: number('remote.log.reader.max.pending.tasks'),
+      maxWaiting: number('remote.log.reader.max.pending.tasks'),
       bytesPerSecond: number('remote.log.manager.fetch.max.bytes.per.second'),
       windowMs:
         number('remote.log.manager.fetch.quota.window.num') *
@@ -63,7 +63,7 @@ export class TierReads {
         1000,
     }));
     const indexes = new TieredIndexes(store, clock, {
-      mostBytes: () => Math.min(number('remote.log.index.file.cache.total.size.bytes'), mostIndexBytes),
+      maxBytes: () => Math.min(number('remote.log.index.file.cache.total.size.bytes'), maxIndexBytes),
       keptMs: () => {
         const keptMs = number('remote.log.index.file.cache.ttl.ms');
         return keptMs < 0 ? Number.POSITIVE_INFINITY : keptMs;
@@ -74,9 +74,9 @@ export class TierReads {
 
   serve(link: Link): void {
     const { metadata } = this.host;
-    link.serveAsync(pageService, (question) => this.page(question));
-    link.serveAsync(timeService, (question) => this.time(question));
-    link.serveAsync(beginningService, (question) => this.beginning(question));
+    link.serveAsync(pageService, (request) => this.page(request));
+    link.serveAsync(timeService, (request) => this.time(request));
+    link.serveAsync(beginningService, (request) => this.beginning(request));
     link.serveAsync(highestService, async (log) => {
       return metadata.isReady ? { offset: metadata.partition(log)?.highestOffset(this.whole(log)) ?? -1 } : loading;
     });
@@ -97,54 +97,54 @@ export class TierReads {
     return this.whole(log);
   }
 
-  private async page(question: PageQuestion): Promise<ReadPage | ReadRefusal> {
-    const { offset } = question;
+  private async page(request: TieredPageRequest): Promise<ReadPage | ReadRejection> {
+    const { offset } = request;
     const { metadata, counts, health } = this.host;
-    if (this.limiter.isThrottled) return { refusal: 'throttled' };
-    return this.limited(question.log, 'fetchErrors', async () => {
-      const log = await this.caughtUp(question.log, offset);
-      const catalogue = metadata.partition(log);
-      const first = segmentWith(catalogue, log, offset);
-      if (catalogue === undefined || first === undefined) {
+    if (this.limiter.isThrottled) return { error: 'throttled' };
+    return this.limited(request.log, 'fetchErrors', async () => {
+      const log = await this.caughtUp(request.log, offset);
+      const catalog = metadata.partition(log);
+      const first = segmentWith(catalog, log, offset);
+      if (catalog === undefined || first === undefined) {
         // OFFSET_OUT_OF_RANGE would make a consumer skip records that may still be in the bucket.
-        return { refusal: offset < metadata.provenLogStart(log, log.logStartOffset) ? 'absent' : 'failed' };
+        return { error: offset < metadata.provenLogStart(log, log.logStartOffset) ? 'absent' : 'failed' };
       }
-      if (this.limiter.isThrottled) return { refusal: 'throttled' };
+      if (this.limiter.isThrottled) return { error: 'throttled' };
       counts.add(log.topic, 'fetchRequests', 1);
       try {
-        const page = await readPage(this.reader, catalogue, first, { ...question, log });
+        const page = await readPage(this.reader, catalog, first, { ...request, log });
         counts.add(log.topic, 'fetchBytes', page.bytes.length);
         health.worked('read');
         return page;
       } catch (error) {
         // The segment may have been deleted during the read: by retention, or because another one has its records.
         const current = segmentWith(metadata.partition(log), log, offset)?.segment.segmentId;
-        if (current !== first.segment.segmentId) return { refusal: 'busy' };
+        if (current !== first.segment.segmentId) return { error: 'busy' };
         throw error;
       }
     });
   }
 
-  private time(question: TimeQuestion): Promise<OffsetAndTimestamp | ReadRefusal> {
-    return this.limited(question.log, 'fetchErrors', async () => {
-      const log = await this.caughtUp(question.log, question.log.localLogStartOffset - 1);
+  private time(request: TimeRequest): Promise<OffsetAndTimestamp | ReadRejection> {
+    return this.limited(request.log, 'fetchErrors', async () => {
+      const log = await this.caughtUp(request.log, request.log.localLogStartOffset - 1);
       const { metadata } = this.host;
-      const catalogue = metadata.partition(log);
-      const missing = missingRanges(catalogue, log, metadata.provenLogStart(log, log.logStartOffset));
-      if (missing.length > 0) return { refusal: 'failed' };
-      return catalogue === undefined ? noSuchOffset : findTime(this.reader, this.host, catalogue, { ...question, log });
+      const catalog = metadata.partition(log);
+      const missing = missingRanges(catalog, log, metadata.provenLogStart(log, log.logStartOffset));
+      if (missing.length > 0) return { error: 'failed' };
+      return catalog === undefined ? noSuchOffset : findTime(this.reader, this.host, catalog, { ...request, log });
     });
   }
 
-  private beginning(question: BeginningQuestion): Promise<TierBeginning | ReadRefusal> {
+  private beginning(request: BeginningRequest): Promise<TierBeginning | ReadRejection> {
     const { metadata, counts, checksum } = this.host;
-    counts.add(question.topic, 'auxStateRequests', 1);
-    return this.limited(question, 'auxStateErrors', async () => {
-      await metadata.catchUp(question);
-      const segment = metadata.partition(question)?.segmentAt(question.offset, question.epoch);
+    counts.add(request.topic, 'auxStateRequests', 1);
+    return this.limited(request, 'auxStateErrors', async () => {
+      await metadata.catchUp(request);
+      const segment = metadata.partition(request)?.segmentAt(request.offset, request.epoch);
       if (segment === undefined) {
-        counts.add(question.topic, 'auxStateErrors', 1);
-        return { refusal: 'absent' };
+        counts.add(request.topic, 'auxStateErrors', 1);
+        return { error: 'absent' };
       }
       const [epochFile, producerSnapshot] = await Promise.all([
         this.fileOf(segment, 'leaderEpoch'),
@@ -169,17 +169,17 @@ export class TierReads {
   private async limited<T>(
     { topic }: TieredPartition,
     failures: 'fetchErrors' | 'auxStateErrors',
-    read: () => Promise<T | ReadRefusal>,
-  ): Promise<T | ReadRefusal> {
+    read: () => Promise<T | ReadRejection>,
+  ): Promise<T | ReadRejection> {
     const { metadata, health, counts } = this.host;
     if (!metadata.isReady) return loading;
-    if (this.limiter.isFull) return { refusal: 'busy' };
+    if (this.limiter.isFull) return { error: 'busy' };
     try {
       return await this.limiter.run(read);
     } catch (error) {
       counts.add(topic, failures, 1);
       health.failed('read', error);
-      return { refusal: 'failed' };
+      return { error: 'failed' };
     }
   }
 }

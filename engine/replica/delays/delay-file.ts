@@ -27,7 +27,7 @@ const layout = {
 /** A producer id and two offsets. */
 const batchBytes = 24;
 /** More than the most records that may wait, each in a transactional batch of its own. */
-const mostFileBytes = 1024 * 1024 * 1024;
+const maxFileBytes = 1024 * 1024 * 1024;
 
 export function encodeDelayState(state: DelayState, leaderEpoch: number, checksum: Checksum): Uint8Array {
   const batches = [...state.transactions].flatMap(([id, ranges]) => ranges.map((range) => ({ id, range })));
@@ -96,7 +96,7 @@ export function loadDelayState(
     return;
   }
   const path = `${log.directory}/${delayFileName}`;
-  disk.readFile(path, mostFileBytes, (error, bytes) => {
+  disk.readFile(path, maxFileBytes, (error, bytes) => {
     const found = error === null ? decodeDelayState(bytes, checksum) : null;
     const nextOffset = found?.state.nextOffset ?? Number.POSITIVE_INFINITY;
     if (nextOffset <= log.localLogStartOffset) done(anew);

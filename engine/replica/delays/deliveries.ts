@@ -65,7 +65,7 @@ export class Deliveries {
    * If the dead-letter topic rejects one record of a round, the retry writes those before it again. To limit such
    * duplicates, the round after a failure has one record, and the size doubles from there.
    */
-  private mostRecords = recordsAtOnce;
+  private maxRecords = recordsAtOnce;
   private oversized: { readonly records: WaitingRecord[]; readonly timer: Timer } | undefined;
   private known: { readonly log: PartitionLog; readonly places: BatchPlaces } | undefined;
 
@@ -114,8 +114,8 @@ export class Deliveries {
     this.timerDueMs = Number.POSITIVE_INFINITY;
     this.isBusy = true;
     const { maxMessageBytes, segmentBytes } = target.validation;
-    const mostBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
-    const taken = index.takeDue(nowMs, this.mostRecords, mostBytes, addedBytes);
+    const maxBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
+    const taken = index.takeDue(nowMs, this.maxRecords, maxBytes, addedBytes);
     const delivered: Delivered = (problem, isTooLarge) => {
       if (isTooLarge === true && taken.length === 1) this.postpone(taken[0], problem);
       else this.ended(taken, problem);
@@ -152,7 +152,7 @@ export class Deliveries {
   private ended(taken: readonly WaitingRecord[], problem: string | null): void {
     if (!this.isCurrent) return;
     const { index, host, target, areDead } = this.options;
-    this.mostRecords = problem === null ? Math.min(2 * this.mostRecords, recordsAtOnce) : 1;
+    this.maxRecords = problem === null ? Math.min(2 * this.maxRecords, recordsAtOnce) : 1;
     if (problem === null) {
       this.failures = 0;
       this.isBusy = false;

@@ -82,10 +82,10 @@ export class PartitionDelays {
 
   /** Counts records that are about to be appended. Returns why they may not be, or null. */
   admit(count: number): string | null {
-    const most = this.target.validation.delays?.maxRecords ?? Number.POSITIVE_INFINITY;
+    const max = this.target.validation.delays?.maxRecords ?? Number.POSITIVE_INFINITY;
     const known = this.state.count + this.admittedCount;
-    if (known + count > most) {
-      return `${this.target.name} has ${known} waiting records, and millrace.delayed.max.records is ${most}.`;
+    if (known + count > max) {
+      return `${this.target.name} has ${known} waiting records, and millrace.delayed.max.records is ${max}.`;
     }
     this.admittedCount += count;
     return null;

@@ -16,10 +16,10 @@ export interface DueRecord extends RecordContent {
 
 const readsAtOnce = 16;
 /** Records of one batch with no more than this between them are read together. */
-const mostGapBytes = 1024;
+const maxGapBytes = 1024;
 
 /** Places of so many batches are remembered: a search costs more than the read of a record. */
-const mostPlaces = 1024;
+const maxPlaces = 1024;
 
 /** Where batches lie in one log, by their base offsets. The log must not be cut while this is kept. */
 export type BatchPlaces = Map<number, ReadLocation>;
@@ -63,7 +63,7 @@ export function readWaiting(
       if (error !== null) next(error);
       else if (location.status !== 'found') next(new LogError('gone', `${log.directory}: offset ${offset} is deleted`));
       else {
-        if (places.size >= mostPlaces) places.clear();
+        if (places.size >= maxPlaces) places.clear();
         places.set(batchOffset, location);
         log.readPart(location, fromBytes, bytes, take);
       }
@@ -80,7 +80,7 @@ function runsOf(records: readonly WaitingRecord[]): WaitingRecord[][] {
   const runs: WaitingRecord[][] = [];
   let before: WaitingRecord | undefined;
   for (const record of records.toSorted((a, b) => a.offset - b.offset)) {
-    if (before?.batchOffset === record.batchOffset && record.positionBytes - endOf(before) <= mostGapBytes) {
+    if (before?.batchOffset === record.batchOffset && record.positionBytes - endOf(before) <= maxGapBytes) {
       runs.at(-1)!.push(record);
     } else runs.push([record]);
     before = record;

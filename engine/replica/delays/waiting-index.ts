@@ -27,7 +27,7 @@ const words = { perRow: 8, offsetDelta: 4, positionBytes: 5, sizeBytes: 6, crc: 
  */
 const status = { undecided: 0, queued: 1, taken: 2, settled: 3 } as const;
 
-const leastRows = 16;
+const minRows = 16;
 
 /**
  * The waiting records of one log, without an object for each: rows in the order of their offsets, and a heap of rows by
@@ -87,18 +87,18 @@ export class WaitingIndex {
       if (this.statuses[row] !== status.settled) this.count--;
       this.statuses[row] = status.settled;
     }
-    if (this.statuses.length > leastRows && this.count * 4 < this.statuses.length) this.repack();
+    if (this.statuses.length > minRows && this.count * 4 < this.statuses.length) this.repack();
   }
 
   /** Due records by time, then by offset: up to the limits, but at least one if one is due. */
-  takeDue(nowMs: number, mostRecords: number, mostBytes: number, extraBytes: number): WaitingRecord[] {
+  takeDue(nowMs: number, maxRecords: number, maxBytes: number, extraBytes: number): WaitingRecord[] {
     const taken: WaitingRecord[] = [];
     let bytes = 0;
-    while (taken.length < mostRecords && this.nextDueMs <= nowMs) {
+    while (taken.length < maxRecords && this.nextDueMs <= nowMs) {
       const row = this.heap[0];
       const record = this.recordOf(row);
       bytes += record.sizeBytes + extraBytes;
-      if (bytes > mostBytes && taken.length > 0) break;
+      if (bytes > maxBytes && taken.length > 0) break;
       this.pop();
       this.statuses[row] = status.taken;
       taken.push(record);
@@ -192,7 +192,7 @@ export class WaitingIndex {
   /** Drops the settled rows, and makes room for as many rows again as are left. */
   private repack(): void {
     const { words: oldWords, statuses, firstRow, rowCount } = this;
-    this.allocate(Math.max(leastRows, 2 * this.count));
+    this.allocate(Math.max(minRows, 2 * this.count));
     this.firstRow = this.rowCount = this.heapSize = 0;
     for (let from = firstRow; from < rowCount; from++) {
       if (statuses[from] === status.settled) continue;

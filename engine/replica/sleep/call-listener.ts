@@ -76,9 +76,9 @@ export class CallListener {
   /** Finds out whether the broker calls, with a request that every broker understands. */
   begin(): void {
     this.close();
-    this.send(null, (answer) => {
+    this.send(null, (response) => {
       assert(this.state === 'asking', 'sleep: a listener learns only once whether its leader calls');
-      if (answer === 'unserved') {
+      if (response === 'unserved') {
         this.close();
         this.state = 'unserved';
       } else {
@@ -101,9 +101,9 @@ export class CallListener {
   /** Asks the leader to add empty replicas to their ISRs. This request also ends the long poll before it. */
   join(joins: readonly EmptyReplicaJoin[]): void {
     assert(this.state === 'listening', 'sleep: only a listening follower may ask to join');
-    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (answer) => {
-      if (answer === 'unserved') this.failed();
-      else for (const name of answer.rejectedJoins) this.options.refused(name);
+    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (response) => {
+      if (response === 'unserved') this.failed();
+      else for (const name of response.rejectedJoins) this.options.refused(name);
     });
   }
 
@@ -112,14 +112,17 @@ export class CallListener {
     // A new call ends the long poll, but the end of a call is only reported to the next request. Each request involves
     // all shards of the leader, so the poll is long while there is no call that could end.
     const idleMs = this.hasCalls ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
-    const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.leastListenMs, idleMs);
-    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (answer) => {
-      if (answer === 'unserved' || answer.pages.some(({ shard }) => shard < 0 || shard >= sleepLimits.leaderShards)) {
+    const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, idleMs);
+    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (response) => {
+      if (
+        response === 'unserved' ||
+        response.pages.some(({ shard }) => shard < 0 || shard >= sleepLimits.leaderShards)
+      ) {
         this.failed();
         return;
       }
       this.failures = 0;
-      for (const page of answer.pages) this.take(page);
+      for (const page of response.pages) this.take(page);
       this.listen();
     });
   }
@@ -140,7 +143,7 @@ export class CallListener {
 
   private send(
     request: FetchWakeListRequest | null,
-    answered: (answer: FetchWakeListResponse | 'unserved') => void,
+    onResponse: (response: FetchWakeListResponse | 'unserved') => void,
   ): void {
     const { nodeId, connection, settings } = this.options;
     const { round } = this;
@@ -153,9 +156,9 @@ export class CallListener {
     const timeoutMs = Math.max(settings().timeoutMs, (request?.maxWaitMs ?? 0) + 1000);
     connection.send(apiKey.OffsetForLeaderEpoch, version, writer.toBytes(), timeoutMs, (body) => {
       if (round !== this.round) return;
-      const answer = body === null ? null : nullWhereBroken(() => answerIn(body));
-      if (answer === null || (answer !== 'unserved' && answer.errorCode !== 0)) this.failed();
-      else answered(answer);
+      const response = body === null ? null : nullWhereBroken(() => responseIn(body));
+      if (response === null || (response !== 'unserved' && response.errorCode !== 0)) this.failed();
+      else onResponse(response);
     });
   }
 
@@ -169,11 +172,11 @@ export class CallListener {
   private beginLater(delayMs: number): void {
     this.timer = this.options.clock.schedule(delayMs, () => {
       if (this.options.isAlive()) this.begin();
-      else this.beginLater(sleepLimits.leastListenMs);
+      else this.beginLater(sleepLimits.minListenMs);
     });
   }
 }
 
-function answerIn(body: Uint8Array): FetchWakeListResponse | 'unserved' {
+function responseIn(body: Uint8Array): FetchWakeListResponse | 'unserved' {
   return decodeOffsetForLeaderEpochResponse(new Reader(body), version).wakeList ?? 'unserved';
 }

@@ -2,17 +2,17 @@ import type { PartitionRow } from '../../base/brands.ts';
 
 /** Rows take turns, so that only a limited number of them is worked on at a time. The others wait in order. */
 export class RowTurns {
-  private readonly most: number;
+  private readonly max: number;
   private readonly waiting = new Set<PartitionRow>();
   /** When each turn began. */
   private readonly running = new Map<PartitionRow, number>();
 
-  constructor(most: number) {
-    this.most = most;
+  constructor(max: number) {
+    this.max = max;
   }
 
   get canBegin(): boolean {
-    return this.waiting.size > 0 && this.running.size < this.most;
+    return this.waiting.size > 0 && this.running.size < this.max;
   }
 
   /** A row that waits already keeps its place. */
@@ -23,7 +23,7 @@ export class RowTurns {
 
   /** Begins the row's turn if no other row waits and there is room; otherwise the row waits. */
   tryAtOnce(row: PartitionRow, nowMs: number): boolean {
-    const hasRoom = this.running.has(row) || (this.waiting.size === 0 && this.running.size < this.most);
+    const hasRoom = this.running.has(row) || (this.waiting.size === 0 && this.running.size < this.max);
     if (hasRoom) this.running.set(row, nowMs);
     else this.waiting.add(row);
     return hasRoom;
@@ -33,7 +33,7 @@ export class RowTurns {
   begin(count: number, nowMs: number): PartitionRow[] {
     const rows = this.waiting
       .values()
-      .take(Math.max(0, Math.min(count, this.most - this.running.size)))
+      .take(Math.max(0, Math.min(count, this.max - this.running.size)))
       .toArray();
     for (const row of rows) {
       this.waiting.delete(row);

@@ -12,7 +12,7 @@ export interface Permission {
 }
 
 /** What a client needs to send requests of one API, and the check of it. docs/reference/apis.md is made from `needs`. */
-export interface Authorisation {
+export interface Authorization {
   readonly needs: readonly Permission[];
   readonly check: AnyCheck;
 }
@@ -22,7 +22,7 @@ export function needs(operation: AclOperation, resource: AclResource, when?: str
 }
 
 /** The check asks for these permissions, and for no others. */
-export function checkedBy(check: AnyCheck, ...permissions: readonly Permission[]): Authorisation {
+export function checkedBy(check: AnyCheck, ...permissions: readonly Permission[]): Authorization {
   return { needs: permissions, check };
 }
 
@@ -30,9 +30,9 @@ export function checkedBy(check: AnyCheck, ...permissions: readonly Permission[]
 export const unchecked: AnyCheck = (request) => ({ request });
 
 /** The handler checks the request itself, because it answers in parts or does not decode all of it. */
-export function inHandler(...permissions: readonly Permission[]): Authorisation {
+export function inHandler(...permissions: readonly Permission[]): Authorization {
   return checkedBy(unchecked, ...permissions);
 }
 
 /** For APIs that every client may use. */
-export const nothing: Authorisation = checkedBy(unchecked);
+export const nothing: Authorization = checkedBy(unchecked);

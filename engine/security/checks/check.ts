@@ -18,8 +18,8 @@ export interface CheckContext {
 /** The result of a check. */
 export type Checked<Req, Res> =
   /** The whole request is refused with this error code. The API has its own form of answer for that. */
-  | { readonly refusal: number }
-  | { readonly answer: Init<Res> }
+  | { readonly errorCode: number }
+  | { readonly response: Init<Res> }
   /** The parts that the sender may request. `complete` adds the answers for the others. */
   | { readonly request: Req; readonly complete?: (response: Init<Res>) => Init<Res> };
 
@@ -31,8 +31,8 @@ export type Check<Req = never, Res = never> = (request: Req, context: CheckConte
 
 /** `Checked` and `Check` for any API. */
 export type AnyChecked =
-  | { readonly refusal: number }
-  | { readonly answer: object }
+  | { readonly errorCode: number }
+  | { readonly response: object }
   | { readonly request: object; readonly complete?: (response: never) => object };
 export type AnyCheck = (request: never, context: CheckContext) => AnyChecked;
 
@@ -48,12 +48,12 @@ export function divide<T>(
 }
 
 /** Merges the answers for refused items into the others, in the order of the request. */
-export function inOrder<T, A>(items: readonly T[], answers: readonly A[], refusalOf: (item: T) => A | null): A[] {
-  const left = answers.values();
+export function inOrder<T, A>(items: readonly T[], responses: readonly A[], errorOf: (item: T) => A | null): A[] {
+  const left = responses.values();
   const all: A[] = [];
   for (const item of items) {
-    const answer = refusalOf(item) ?? left.next().value;
-    if (answer !== undefined) all.push(answer);
+    const response = errorOf(item) ?? left.next().value;
+    if (response !== undefined) all.push(response);
   }
   return [...all, ...left];
 }
@@ -79,10 +79,10 @@ export function eachTopic<T, Req extends WithTopics<T>, Res extends { readonly t
       return name === undefined || context.access.allows(operation, 'Topic', name);
     });
     if (refused.length === 0) return { request };
-    const answers = refused.map((topic) => refuse(topic, context));
+    const responses = refused.map((topic) => refuse(topic, context));
     const complete = (response: Init<Res>): Init<Res> => {
       const { topics } = response as { readonly topics?: readonly object[] };
-      return { ...response, topics: [...(topics ?? []), ...answers] } as Init<Res>;
+      return { ...response, topics: [...(topics ?? []), ...responses] } as Init<Res>;
     };
     return { request: { ...request, topics: allowed }, complete };
   };

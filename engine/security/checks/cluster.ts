@@ -9,12 +9,12 @@ import type { Coordinator, FindCoordinatorResponse } from '../../protocol/genera
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
 import { type AclOperation, clusterName } from '../acl-codes.ts';
-import { type Authorisation, checkedBy, needs } from './authorisation.ts';
+import { type Authorization, checkedBy, needs } from './authorisation.ts';
 import { type Check, divide, inOrder } from './check.ts';
 import {
   type ConfigEntry,
-  deadLetterRefusal,
-  groupDeadLetterRefusal,
+  deadLetterError,
+  groupDeadLetterError,
   mayNameDeadLetterTopic,
   mayWriteDeadLetterTopic,
 } from './retry-topics.ts';
@@ -22,9 +22,9 @@ import {
 const clusterRefused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
 /** For requests about the cluster as a whole. */
-export function onCluster(operation: AclOperation): Authorisation {
+export function onCluster(operation: AclOperation): Authorization {
   const check: Check<object> = (request, { access }) =>
-    access.allows(operation, 'Cluster', clusterName) ? { request } : { refusal: clusterRefused };
+    access.allows(operation, 'Cluster', clusterName) ? { request } : { errorCode: clusterRefused };
   return checkedBy(check, needs(operation, 'Cluster'));
 }
 
@@ -36,14 +36,14 @@ export const describeCluster = onCluster('Describe');
 const checkDescribeAcls: Check<object, DescribeAclsResponse> = (request, { access }) =>
   access.allows('Describe', 'Cluster', clusterName)
     ? { request }
-    : { answer: { errorCode: clusterRefused, errorMessage: errorMessage(clusterRefused) } };
+    : { response: { errorCode: clusterRefused, errorMessage: errorMessage(clusterRefused) } };
 
 export const mayDescribeAcls = checkedBy(checkDescribeAcls, needs('Describe', 'Cluster'));
 
 export const checkDescribeClientQuotas: Check<object, DescribeClientQuotasResponse> = (request, { access }) =>
   access.allows('DescribeConfigs', 'Cluster', clusterName)
     ? { request }
-    : { answer: { errorCode: clusterRefused, errorMessage: null, entries: null } };
+    : { response: { errorCode: clusterRefused, errorMessage: null, entries: null } };
 
 export const checkAlterReplicaLogDirs: Check<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> = (
   request,
@@ -56,7 +56,7 @@ export const checkAlterReplicaLogDirs: Check<AlterReplicaLogDirsRequest, AlterRe
       partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode: clusterRefused })),
     })),
   );
-  return { answer: { results } };
+  return { response: { results } };
 };
 
 const keyType = { group: 0, transaction: 1 } as const;
@@ -79,16 +79,16 @@ export const checkFindCoordinator: Check<FindCoordinatorRequest, FindCoordinator
   const nobody = { nodeId: -1, host: '', port: -1 };
   if (version < severalSince) {
     const code = codeFor(request.key);
-    return code === 0 ? { request } : { answer: { ...nobody, errorCode: code, errorMessage: errorMessage(code) } };
+    return code === 0 ? { request } : { response: { ...nobody, errorCode: code, errorMessage: errorMessage(code) } };
   }
   const codes = new Map(request.coordinatorKeys.map((key) => [key, codeFor(key)]));
-  const refusalOf = (key: string): Init<Coordinator> | null => {
+  const errorOf = (key: string): Init<Coordinator> | null => {
     const code = codes.get(key) ?? 0;
     return code === 0 ? null : { key, ...nobody, errorCode: code };
   };
   const complete = ({ coordinators = [], ...rest }: Init<FindCoordinatorResponse>) => ({
     ...rest,
-    coordinators: inOrder(request.coordinatorKeys, coordinators, refusalOf),
+    coordinators: inOrder(request.coordinatorKeys, coordinators, errorOf),
   });
   const coordinatorKeys = request.coordinatorKeys.filter((key) => codes.get(key) === 0);
   return { request: { ...request, coordinatorKeys }, complete };
@@ -100,7 +100,7 @@ interface ConfigResource {
 }
 
 /** 0, or the error code if the client may not describe or alter the configs of the resource. */
-export function configRefusal(
+export function configError(
   access: Access,
   operation: 'DescribeConfigs' | 'AlterConfigs',
   { resourceType, resourceName }: ConfigResource,
@@ -115,7 +115,7 @@ export function configRefusal(
 }
 
 /** The same message as Apache Kafka's, which has none for the cluster. */
-export function alterRefusalMessage(code: number): string | null {
+export function alterErrorMessage(code: number): string | null {
   return code === clusterRefused ? null : errorMessage(code);
 }
 
@@ -127,16 +127,16 @@ interface AlterConfigsRequest {
   readonly resources: readonly AlteredResource[];
 }
 
-function alterRefusal(access: Access, resource: AlteredResource) {
+function alterError(access: Access, resource: AlteredResource) {
   const { resourceType, resourceName, configs } = resource;
-  const code = configRefusal(access, 'AlterConfigs', resource);
-  if (code !== 0) return { errorCode: code, errorMessage: alterRefusalMessage(code) };
+  const code = configError(access, 'AlterConfigs', resource);
+  if (code !== 0) return { errorCode: code, errorMessage: alterErrorMessage(code) };
   const refuse = (message: string) => ({ errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: message });
   if (resourceType === configResourceType.group) {
-    return mayWriteDeadLetterTopic(access, configs) ? null : refuse(groupDeadLetterRefusal);
+    return mayWriteDeadLetterTopic(access, configs) ? null : refuse(groupDeadLetterError);
   }
   if (resourceType !== configResourceType.topic || mayNameDeadLetterTopic(access, resourceName, configs)) return null;
-  return refuse(deadLetterRefusal);
+  return refuse(deadLetterError);
 }
 
 interface AlterConfigsResponse {
@@ -148,16 +148,16 @@ interface AlterConfigsResponse {
 
 /** AlterConfigs and IncrementalAlterConfigs. */
 export const checkAlterConfigs: Check<AlterConfigsRequest, AlterConfigsResponse> = (request, { access }) => {
-  const refusals = new Map(request.resources.map((resource) => [resource, alterRefusal(access, resource)]));
-  const { allowed, refused } = divide(request.resources, (resource) => refusals.get(resource) === null);
+  const errors = new Map(request.resources.map((resource) => [resource, alterError(access, resource)]));
+  const { allowed, refused } = divide(request.resources, (resource) => errors.get(resource) === null);
   if (refused.length === 0) return { request };
-  const answers = refused.map((resource) => {
+  const results = refused.map((resource) => {
     const { resourceType, resourceName } = resource;
-    return { ...refusals.get(resource)!, resourceType, resourceName };
+    return { ...errors.get(resource)!, resourceType, resourceName };
   });
   const complete = ({ responses = [], ...rest }: Init<AlterConfigsResponse>) => ({
     ...rest,
-    responses: [...responses, ...answers],
+    responses: [...responses, ...results],
   });
   return { request: { ...request, resources: allowed }, complete };
 };

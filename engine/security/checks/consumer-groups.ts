@@ -12,9 +12,9 @@ import { type Check, divide } from './check.ts';
 
 export const checkConsumerGroupHeartbeat: Check<ConsumerGroupHeartbeatRequest, never> = (request, { access }) => {
   const { groupId, subscribedTopicNames } = request;
-  if (!access.allows('Read', 'Group', groupId)) return { refusal: errorCode.GROUP_AUTHORIZATION_FAILED };
+  if (!access.allows('Read', 'Group', groupId)) return { errorCode: errorCode.GROUP_AUTHORIZATION_FAILED };
   const mayNotSee = subscribedTopicNames?.some((name) => !access.allows('Describe', 'Topic', name)) ?? false;
-  return mayNotSee ? { refusal: errorCode.TOPIC_AUTHORIZATION_FAILED } : { request };
+  return mayNotSee ? { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED } : { request };
 };
 
 const hidden = 'The group has described topic(s) that the client is not authorized to describe.';
@@ -25,7 +25,7 @@ export const checkConsumerGroupDescribe: Check<ConsumerGroupDescribeRequest, Con
   { access },
 ) => {
   const { allowed, refused } = divide(request.groupIds, (groupId) => access.allows('Describe', 'Group', groupId));
-  const answers = refused.map((groupId) => ({ groupId, errorCode: errorCode.GROUP_AUTHORIZATION_FAILED }));
+  const responses = refused.map((groupId) => ({ groupId, errorCode: errorCode.GROUP_AUTHORIZATION_FAILED }));
   const maySee = (assignment: Init<Assignment> | undefined): boolean =>
     (assignment?.topicPartitions ?? []).every(({ topicName = '' }) => access.allows('Describe', 'Topic', topicName));
   const shown = (group: Init<DescribedGroup>): Init<DescribedGroup> => {
@@ -36,7 +36,7 @@ export const checkConsumerGroupDescribe: Check<ConsumerGroupDescribeRequest, Con
   };
   const complete = ({ groups = [], ...rest }: Init<ConsumerGroupDescribeResponse>) => ({
     ...rest,
-    groups: [...answers, ...groups.map(shown)],
+    groups: [...responses, ...groups.map(shown)],
   });
   return { request: { ...request, groupIds: allowed }, complete };
 };

@@ -21,14 +21,14 @@ const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 
 /** For requests of members whose answer has one error code: Heartbeat, LeaveGroup, SyncGroup and others. */
 export const checkMember: Check<{ readonly groupId: string }, never> = (request, { access }) =>
-  access.allows('Read', 'Group', request.groupId) ? { request } : { refusal: groupRefused };
+  access.allows('Read', 'Group', request.groupId) ? { request } : { errorCode: groupRefused };
 
 /** The first version in which the answer may have no protocol. */
 const nullProtocolSince = 7;
 
 export const checkJoinGroup: Check<JoinGroupRequest, JoinGroupResponse> = (request, { access, version }) => {
   if (access.allows('Read', 'Group', request.groupId)) return { request };
-  return { answer: { errorCode: groupRefused, protocolName: version < nullProtocolSince ? '' : null } };
+  return { response: { errorCode: groupRefused, protocolName: version < nullProtocolSince ? '' : null } };
 };
 
 interface CommittedTopic {
@@ -60,7 +60,7 @@ const checkCommittedTopics: Check<OffsetCommitRequest, OffsetCommitResponse> = e
 export const checkOffsetCommit: typeof checkCommittedTopics = (request, context) => {
   if (context.access.allows('Read', 'Group', request.groupId)) return checkCommittedTopics(request, context);
   const refuse = refuseCommit(commitIdsSince, groupRefused);
-  return { answer: { topics: request.topics.map((topic) => refuse(topic, context)) } };
+  return { response: { topics: request.topics.map((topic) => refuse(topic, context)) } };
 };
 
 const checkDeletedOffsets: Check<OffsetDeleteRequest, OffsetDeleteResponse> = eachTopic(
@@ -75,15 +75,15 @@ const checkDeletedOffsets: Check<OffsetDeleteRequest, OffsetDeleteResponse> = ea
 export const checkOffsetDelete: typeof checkDeletedOffsets = (request, context) =>
   context.access.allows('Delete', 'Group', request.groupId)
     ? checkDeletedOffsets(request, context)
-    : { refusal: groupRefused };
+    : { errorCode: groupRefused };
 
 export const checkDescribeGroups: Check<DescribeGroupsRequest, DescribeGroupsResponse> = (request, { access }) => {
   const { allowed, refused } = divide(request.groups, (groupId) => access.allows('Describe', 'Group', groupId));
   if (refused.length === 0) return { request };
-  const answers = refused.map((groupId) => ({ groupId, errorCode: groupRefused }));
+  const responses = refused.map((groupId) => ({ groupId, errorCode: groupRefused }));
   const complete = ({ groups = [], ...rest }: Init<DescribeGroupsResponse>) => ({
     ...rest,
-    groups: [...answers, ...groups],
+    groups: [...responses, ...groups],
   });
   return { request: { ...request, groups: allowed }, complete };
 };
@@ -91,10 +91,10 @@ export const checkDescribeGroups: Check<DescribeGroupsRequest, DescribeGroupsRes
 export const checkDeleteGroups: Check<DeleteGroupsRequest, DeleteGroupsResponse> = (request, { access }) => {
   const { allowed, refused } = divide(request.groupsNames, (groupId) => access.allows('Delete', 'Group', groupId));
   if (refused.length === 0) return { request };
-  const answers = Array.from(new Set(refused), (groupId) => ({ groupId, errorCode: groupRefused }));
+  const responses = Array.from(new Set(refused), (groupId) => ({ groupId, errorCode: groupRefused }));
   const complete = ({ results = [], ...rest }: Init<DeleteGroupsResponse>) => ({
     ...rest,
-    results: [...results, ...answers],
+    results: [...results, ...responses],
   });
   return { request: { ...request, groupsNames: allowed }, complete };
 };

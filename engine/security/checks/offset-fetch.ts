@@ -47,14 +47,14 @@ const checkOne: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, conte
   const { version, access } = context;
   const { groupId, topics } = request;
   if (!access.allows('Describe', 'Group', groupId)) {
-    if (version >= groupErrorSince) return { answer: { errorCode: groupRefused } };
-    return { answer: { topics: (topics ?? []).map((topic) => refuseTopic(topic, version, groupRefused)) } };
+    if (version >= groupErrorSince) return { response: { errorCode: groupRefused } };
+    return { response: { topics: (topics ?? []).map((topic) => refuseTopic(topic, version, groupRefused)) } };
   }
   const { allowed, refused } = divide(topics ?? [], (topic) => maySee(topic, context));
-  const answers = refused.map((topic) => refuseTopic(topic, version, topicRefused));
+  const responses = refused.map((topic) => refuseTopic(topic, version, topicRefused));
   const complete = (response: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
     const told = (response.topics ?? []).filter((topic) => topics !== null || maySee(topic, context));
-    return { ...response, topics: [...told, ...answers] };
+    return { ...response, topics: [...told, ...responses] };
   };
   return { request: { ...request, topics: topics === null ? null : allowed }, complete };
 };
@@ -66,17 +66,17 @@ const checkGroups: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, co
     group,
     ...divide(group.topics ?? [], (topic) => maySee(topic, context)),
   }));
-  const complete = ({ groups: answers = [], ...rest }: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
-    const told = answers.map((answer, index): Init<OffsetFetchResponseGroup> => {
+  const complete = ({ groups: responses = [], ...rest }: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
+    const told = responses.map((response, index): Init<OffsetFetchResponseGroup> => {
       const { group, refused } = parts[index]!;
-      if ((answer.errorCode ?? 0) !== 0) return answer;
-      const seen = (answer.topics ?? []).filter((topic) => group.topics !== null || maySee(topic, context));
-      return { ...answer, topics: [...seen, ...refused.map((topic) => refuseTopic(topic, version, topicRefused))] };
+      if ((response.errorCode ?? 0) !== 0) return response;
+      const seen = (response.topics ?? []).filter((topic) => group.topics !== null || maySee(topic, context));
+      return { ...response, topics: [...seen, ...refused.map((topic) => refuseTopic(topic, version, topicRefused))] };
     });
     const refused = new Set(groups.refused);
-    const refusalOf = (group: OffsetFetchRequestGroup) =>
+    const errorOf = (group: OffsetFetchRequestGroup) =>
       refused.has(group) ? { groupId: group.groupId, errorCode: groupRefused } : null;
-    return { ...rest, groups: inOrder(request.groups, told, refusalOf) };
+    return { ...rest, groups: inOrder(request.groups, told, errorOf) };
   };
   const allowed = parts.map(({ group, allowed: topics }) => (group.topics === null ? group : { ...group, topics }));
   return { request: { ...request, groups: allowed }, complete };

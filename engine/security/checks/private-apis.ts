@@ -10,7 +10,7 @@ import { checkListTransactions, type checkWriteTxnMarkers, mayWriteMarkers } fro
 const denied = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
 export const checkRestoreBatches: typeof checkWriteTxnMarkers = (request, { access }) =>
-  mayWriteMarkers(access) ? { request } : { answer: { restoreResult: restoreError(denied) } };
+  mayWriteMarkers(access) ? { request } : { response: { restoreResult: restoreError(denied) } };
 
 export const checkFetchWakeList: Check<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> = (
   request,
@@ -18,9 +18,9 @@ export const checkFetchWakeList: Check<OffsetForLeaderEpochRequest, OffsetForLea
 ) =>
   access.allows('ClusterAction', 'Cluster', clusterName)
     ? { request }
-    : { answer: { wakeList: { errorCode: denied } } };
+    : { response: { wakeList: { errorCode: denied } } };
 
 export const checkHoldCommits: typeof checkListTransactions = (request, context) =>
   context.access.allows('ClusterAction', 'Cluster', clusterName)
     ? checkListTransactions(request, context)
-    : { refusal: denied };
+    : { errorCode: denied };

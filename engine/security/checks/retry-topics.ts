@@ -8,8 +8,8 @@ export interface ConfigEntry {
 
 const key = 'errors.deadletterqueue.topic.name';
 
-export const deadLetterRefusal = `To set ${key}, a client needs Read on the topic and Write on its dead-letter topic.`;
-export const groupDeadLetterRefusal = `To set ${key} for a group, a client needs Write on that topic.`;
+export const deadLetterError = `To set ${key}, a client needs Read on the topic and Write on its dead-letter topic.`;
+export const groupDeadLetterError = `To set ${key} for a group, a client needs Write on that topic.`;
 
 /**
  * Brokers copy the records of a retry topic to its dead-letter topic with their own permissions. So only a client that

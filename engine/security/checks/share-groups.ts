@@ -27,7 +27,7 @@ export const checkShareState: Check<DeleteShareGroupStateRequest, DeleteShareGro
     topicId,
     partitions: partitions.map(({ partition }) => ({ partition, ...refused })),
   }));
-  return { answer: { results } };
+  return { response: { results } };
 };
 
 /** A request for all topics of a group gets those that the client may see. */
@@ -43,17 +43,17 @@ export const checkDescribeShareOffsets: Check<DescribeShareGroupOffsetsRequest, 
     part === null ? [] : [{ ...part.group, topics: part.group.topics && part.allowed }],
   );
   const complete = (response: Init<DescribeShareGroupOffsetsResponse>) => {
-    const answers = (response.groups ?? []).values();
+    const responses = (response.groups ?? []).values();
     const all = parts.map((part, index) => {
       if (part === null) return { groupId: request.groups[index]!.groupId, errorCode: groupRefused.errorCode };
-      const answer = answers.next().value ?? {};
-      if ((answer.errorCode ?? 0) !== 0) return answer;
-      const { topics = [] } = answer;
+      const response = responses.next().value ?? {};
+      if ((response.errorCode ?? 0) !== 0) return response;
+      const { topics = [] } = response;
       const refused = part.refused.map(({ topicName, partitions }) => ({
         topicName,
         partitions: partitions.map((partitionIndex) => ({ partitionIndex, startOffset: -1n, ...topicRefused })),
       }));
-      return { ...answer, topics: part.group.topics === null ? topics.filter(maySee) : [...topics, ...refused] };
+      return { ...response, topics: part.group.topics === null ? topics.filter(maySee) : [...topics, ...refused] };
     });
     return { ...response, groups: all };
   };
@@ -64,23 +64,23 @@ export const checkAlterShareOffsets: Check<AlterShareGroupOffsetsRequest, AlterS
   request,
   { access },
 ) => {
-  if (!access.allows('Read', 'Group', request.groupId)) return { answer: groupRefused };
+  if (!access.allows('Read', 'Group', request.groupId)) return { response: groupRefused };
   const { allowed, refused } = divide(request.topics, ({ topicName }) => access.allows('Read', 'Topic', topicName));
-  const answers = refused.map(({ topicName, partitions }) => ({
+  const responses = refused.map(({ topicName, partitions }) => ({
     topicName,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...topicRefused })),
   }));
-  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, answers) };
+  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, responses) };
 };
 
 export const checkDeleteShareOffsets: Check<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse> = (
   request,
   { access },
 ) => {
-  if (!access.allows('Delete', 'Group', request.groupId)) return { answer: groupRefused };
+  if (!access.allows('Delete', 'Group', request.groupId)) return { response: groupRefused };
   const { allowed, refused } = divide(request.topics, ({ topicName }) => access.allows('Read', 'Topic', topicName));
-  const answers = refused.map(({ topicName }) => ({ topicName, ...topicRefused }));
-  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, answers) };
+  const responses = refused.map(({ topicName }) => ({ topicName, ...topicRefused }));
+  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, responses) };
 };
 
 function withRefused<Topic>(

@@ -16,8 +16,8 @@ function maySeeAll(access: Access, topology: Init<DescribedGroup>['topology']): 
 }
 
 export const checkStreamsGroupHeartbeat: Check<StreamsGroupHeartbeatRequest, never> = (request, { access }) => {
-  if (!access.allows('Read', 'Group', request.groupId)) return { refusal: errorCode.GROUP_AUTHORIZATION_FAILED };
-  return maySeeAll(access, request.topology) ? { request } : { refusal: errorCode.TOPIC_AUTHORIZATION_FAILED };
+  if (!access.allows('Read', 'Group', request.groupId)) return { errorCode: errorCode.GROUP_AUTHORIZATION_FAILED };
+  return maySeeAll(access, request.topology) ? { request } : { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED };
 };
 
 const hidden = {

@@ -15,7 +15,7 @@ export const checkCreateToken: Check<CreateDelegationTokenRequest, never> = (req
   const { ownerPrincipalType: type, ownerPrincipalName: name } = request;
   const owner = name ? `${type ?? 'User'}:${name}` : principalText(principal);
   if (owner === principalText(principal) || access.allows('CreateTokens', 'User', owner)) return { request };
-  return { refusal: errorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED };
+  return { errorCode: errorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED };
 };
 
 /** Owners and renewers may see their tokens. */

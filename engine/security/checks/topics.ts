@@ -17,7 +17,7 @@ import type { OffsetForLeaderEpochResponse } from '../../protocol/generated/offs
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
-import { deadLetterRefusal, mayNameDeadLetterTopic } from './retry-topics.ts';
+import { deadLetterError, mayNameDeadLetterTopic } from './retry-topics.ts';
 
 const refused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 const inWords = 'Authorization failed.';
@@ -74,14 +74,14 @@ export const checkCreatePartitions: Check<CreatePartitionsRequest, CreatePartiti
 ) => {
   const { allowed, refused: others } = divide(request.topics, ({ name }) => access.allows('Alter', 'Topic', name));
   if (others.length === 0) return { request };
-  const answers = Array.from(new Set(others.map(({ name }) => name)), (name) => ({
+  const responses = Array.from(new Set(others.map(({ name }) => name)), (name) => ({
     name,
     errorCode: refused,
     errorMessage: null,
   }));
   const complete = ({ results = [], ...rest }: Init<CreatePartitionsResponse>) => ({
     ...rest,
-    results: [...results, ...answers],
+    results: [...results, ...responses],
   });
   return { request: { ...request, topics: allowed }, complete };
 };
@@ -94,13 +94,13 @@ export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse>
   const reasons = new Map<string, string>();
   for (const { name, configs, restoredTopic } of request.topics) {
     if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name))) reasons.set(name, inWords);
-    else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterRefusal);
+    else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterError);
     else if (restoredTopic !== undefined && !access.allows('Alter', 'Cluster', clusterName)) {
       reasons.set(name, 'A restore needs Alter on the cluster.');
     }
   }
   const allowed = request.topics.filter(({ name }) => !reasons.has(name));
-  const answers = Array.from(reasons, ([name, errorMessage]) => ({
+  const responses = Array.from(reasons, ([name, errorMessage]) => ({
     name,
     topicId: zeroUuid,
     errorCode: refused,
@@ -114,7 +114,7 @@ export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse>
   };
   const complete = ({ topics = [], ...rest }: Init<CreateTopicsResponse>) => ({
     ...rest,
-    topics: [...topics.map(seen), ...answers],
+    topics: [...topics.map(seen), ...responses],
   });
   return { request: { ...request, topics: allowed }, complete };
 };
@@ -138,10 +138,10 @@ export const checkDeleteTopics: Check<DeleteTopicsRequest, DeleteTopicsResponse>
   const byState = divide(request.topics, mayDelete);
   const byName = divide(request.topicNames, (name) => mayDelete({ name, topicId: zeroUuid }));
   const names = byName.refused.map((name) => ({ name, topicId: zeroUuid }));
-  const answers = [...byState.refused, ...names].map((wanted) => refuseDeletion(wanted, context));
+  const results = [...byState.refused, ...names].map((wanted) => refuseDeletion(wanted, context));
   const complete = ({ responses = [], ...rest }: Init<DeleteTopicsResponse>) => ({
     ...rest,
-    responses: [...responses, ...answers],
+    responses: [...responses, ...results],
   });
   return { request: { ...request, topics: byState.allowed, topicNames: byName.allowed }, complete };
 };

@@ -32,12 +32,12 @@ const clusterRefused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
 /** For requests that only end a transaction. */
 export const checkTransaction: Check<{ readonly transactionalId: string }, never> = (request, { access }) =>
-  access.allows('Write', 'TransactionalId', request.transactionalId) ? { request } : { refusal: idRefused };
+  access.allows('Write', 'TransactionalId', request.transactionalId) ? { request } : { errorCode: idRefused };
 
 /** An idempotent producer gets an id if it may write to any topic. */
 export const checkInitProducerId: Check<InitProducerIdRequest, InitProducerIdResponse> = (request, { access }) => {
   const { transactionalId } = request;
-  const refuse = (code: number) => ({ answer: { errorCode: code, producerId: -1n, producerEpoch: -1 } });
+  const refuse = (code: number) => ({ response: { errorCode: code, producerId: -1n, producerEpoch: -1 } });
   if (transactionalId === null) {
     const isAllowed =
       access.allows('IdempotentWrite', 'Cluster', clusterName, 'ifAllowed') || access.allowsSome('Write', 'Topic');
@@ -55,11 +55,11 @@ export const checkAddPartitionsToTxn: Check<AddPartitionsToTxnRequest, AddPartit
   { access, version },
 ) => {
   if (version >= ofBrokersSince) {
-    return access.allows('ClusterAction', 'Cluster', clusterName) ? { request } : { refusal: clusterRefused };
+    return access.allows('ClusterAction', 'Cluster', clusterName) ? { request } : { errorCode: clusterRefused };
   }
   const topics = request.v3AndBelowTopics;
   const refuse = (codeOf: (topic: AddPartitionsToTxnTopic) => number) => ({
-    answer: {
+    response: {
       resultsByTopicV3AndBelow: topics.map((topic) => ({
         name: topic.name,
         resultsByPartition: topic.partitions.map((partitionIndex) => ({
@@ -76,8 +76,8 @@ export const checkAddPartitionsToTxn: Check<AddPartitionsToTxnRequest, AddPartit
 };
 
 export const checkAddOffsetsToTxn: Check<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> = (request, { access }) => {
-  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return { refusal: idRefused };
-  return access.allows('Read', 'Group', request.groupId) ? { request } : { refusal: groupRefused };
+  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return { errorCode: idRefused };
+  return access.allows('Read', 'Group', request.groupId) ? { request } : { errorCode: groupRefused };
 };
 
 const commitIdsSince = 6;
@@ -91,7 +91,7 @@ export const checkTxnOffsetCommit: typeof checkCommittedTopics = (request, conte
   const { access } = context;
   const everywhere = (code: number) => {
     const refuse = refuseCommit(commitIdsSince, code);
-    return { answer: { topics: request.topics.map((topic) => refuse(topic, context)) } };
+    return { response: { topics: request.topics.map((topic) => refuse(topic, context)) } };
   };
   if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return everywhere(idRefused);
   if (!access.allows('Read', 'Group', request.groupId)) return everywhere(groupRefused);
@@ -115,7 +115,7 @@ export const checkWriteTxnMarkers: Check<WriteTxnMarkersRequest, WriteTxnMarkers
       partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: clusterRefused })),
     })),
   }));
-  return { answer: { markers } };
+  return { response: { markers } };
 };
 
 /** The description of a transaction has only topics that the client may see. */
@@ -132,11 +132,11 @@ export const checkDescribeTransactions: Check<DescribeTransactionsRequest, Descr
       ...state,
       topics: topics.filter(({ topic = '' }) => access.allows('Describe', 'Topic', topic)),
     }));
-    const refusalOf = (transactionalId: string) =>
+    const errorOf = (transactionalId: string) =>
       hidden.has(transactionalId) ? { transactionalId, errorCode: idRefused, topics: [] } : null;
     return {
       ...rest,
-      transactionStates: inOrder<string, Init<TransactionState>>(request.transactionalIds, told, refusalOf),
+      transactionStates: inOrder<string, Init<TransactionState>>(request.transactionalIds, told, errorOf),
     };
   };
   return { request: { ...request, transactionalIds: allowed }, complete };

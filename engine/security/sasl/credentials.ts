@@ -81,7 +81,7 @@ export class StoredScramUsers implements ScramUsers {
     const known = this.ofTokens.get(key);
     if (known !== undefined) return known;
     const password = toBase64(tokenHmac(this.digests, secret, id));
-    const made = saltPassword(this.digests, mechanism, password, scramIterations.least).then((salted) =>
+    const made = saltPassword(this.digests, mechanism, password, scramIterations.min).then((salted) =>
       scramCredential(this.digests, mechanism, salted),
     );
     if (this.ofTokens.size >= rememberedTokens) this.ofTokens.delete(this.ofTokens.keys().next().value!);
@@ -93,7 +93,7 @@ export class StoredScramUsers implements ScramUsers {
 
 const withoutUsers: ScramCredential = {
   salt: new Uint8Array(26),
-  iterations: scramIterations.least,
+  iterations: scramIterations.min,
   storedKey: new Uint8Array(0),
   serverKey: new Uint8Array(1),
 };

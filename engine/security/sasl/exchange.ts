@@ -40,7 +40,7 @@ export interface SaslClient {
 }
 
 /** The server refused the log-in (with its error code), or cannot be trusted. */
-export class SaslRefusal extends Error {
+export class SaslRejection extends Error {
   readonly errorCode: number;
 
   constructor(message: string, code: number = errorCode.SASL_AUTHENTICATION_FAILED) {

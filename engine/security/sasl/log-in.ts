@@ -7,7 +7,7 @@ import { encodeSaslHandshakeRequest } from '../../protocol/generated/sasl-handsh
 import { decodeSaslHandshakeResponse } from '../../protocol/generated/sasl-handshake-response.js';
 import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
-import { type SaslClient, SaslRefusal } from './exchange.ts';
+import { type SaslClient, SaslRejection } from './exchange.ts';
 
 /** Sends a request on the connection and resolves to the body of its answer. */
 export type AskBroker = (apiKey: number, version: number, body: Uint8Array) => Promise<Uint8Array>;
@@ -17,26 +17,26 @@ const handshakeVersion = 1;
 const authenticateVersion = 1;
 
 /** More messages than any mechanism needs. */
-const mostMessages = 10;
+const maxMessages = 10;
 
 /**
  * Logs in on a new connection, or renews the session of one. Resolves to the length of the session; Infinity: it lasts
  * as long as the connection. Throws SaslRefusal, and what `ask` throws.
  */
-export async function logIn(ask: AskBroker, client: SaslClient): Promise<number> {
+export async function authenticate(ask: AskBroker, client: SaslClient): Promise<number> {
   await shakeHands(ask, client.mechanism);
   let message: Uint8Array | null = client.first();
   for (let count = 0; message !== null; count++) {
-    if (count === mostMessages) throw new SaslRefusal('the log-in takes too many messages');
+    if (count === maxMessages) throw new SaslRejection('the log-in takes too many messages');
     const writer = new Writer();
     encodeSaslAuthenticateRequest(writer, { authBytes: message }, authenticateVersion);
     const body = await ask(apiKey.SaslAuthenticate, authenticateVersion, writer.toBytes());
-    const answer = decodeSaslAuthenticateResponse(new Reader(body), authenticateVersion);
-    if (answer.errorCode !== errorCode.NONE) {
-      throw new SaslRefusal(answer.errorMessage ?? errorMessage(answer.errorCode), answer.errorCode);
+    const response = decodeSaslAuthenticateResponse(new Reader(body), authenticateVersion);
+    if (response.errorCode !== errorCode.NONE) {
+      throw new SaslRejection(response.errorMessage ?? errorMessage(response.errorCode), response.errorCode);
     }
-    message = await client.next(answer.authBytes);
-    if (message === null && answer.sessionLifetimeMs > 0n) return Number(answer.sessionLifetimeMs);
+    message = await client.next(response.authBytes);
+    if (message === null && response.sessionLifetimeMs > 0n) return Number(response.sessionLifetimeMs);
   }
   return Number.POSITIVE_INFINITY;
 }
@@ -48,9 +48,9 @@ async function shakeHands(ask: AskBroker, mechanism: string): Promise<void> {
   const { errorCode: code, mechanisms } = decodeSaslHandshakeResponse(new Reader(body), handshakeVersion);
   if (code === errorCode.UNSUPPORTED_SASL_MECHANISM) {
     const text = `Client SASL mechanism '${mechanism}' not enabled in the server, enabled mechanisms are [${mechanisms.join(', ')}]`;
-    throw new SaslRefusal(text, code);
+    throw new SaslRejection(text, code);
   }
-  if (code !== errorCode.NONE) throw new SaslRefusal(errorMessage(code), code);
+  if (code !== errorCode.NONE) throw new SaslRejection(errorMessage(code), code);
 }
 
 /** When to renew a session of this length: late, at a partly random time, so that clients do not all renew together. */

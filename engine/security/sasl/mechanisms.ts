@@ -17,7 +17,7 @@ export const scramMechanisms: readonly ScramMechanism[] = [
  * With fewer iterations it is easy to guess passwords from stored credentials; more would keep clients' processors
  * busy.
  */
-export const scramIterations = { least: 4096, most: 16_384 } as const;
+export const scramIterations = { min: 4096, max: 16_384 } as const;
 
 export function scramMechanism(name: string): ScramMechanism | undefined {
   return scramMechanisms.find((one) => one.name === name);

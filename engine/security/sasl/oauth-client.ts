@@ -1,6 +1,6 @@
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
-import { type SaslClient, SaslRefusal } from './exchange.ts';
+import { type SaslClient, SaslRejection } from './exchange.ts';
 
 /** The client's side of OAUTHBEARER. `extensions` are sent to the server as pairs of names and values. */
 export function oauthClient(token: string, extensions: ReadonlyMap<string, string> = new Map()): SaslClient {
@@ -10,7 +10,7 @@ export function oauthClient(token: string, extensions: ReadonlyMap<string, strin
     first: () => utf8(`n,,\x01auth=Bearer ${token}\x01${pairs}\x01`),
     next(challenge) {
       if (challenge.length === 0) return null;
-      throw new SaslRefusal(`the server refused the token: ${decodeUtf8(challenge, 0, challenge.length)}`);
+      throw new SaslRejection(`the server refused the token: ${decodeUtf8(challenge, 0, challenge.length)}`);
     },
   };
 }

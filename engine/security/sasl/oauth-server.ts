@@ -29,10 +29,10 @@ export class OauthServer implements SaslServer {
     if (this.reason !== null) return refused(this.reason, invalidToken);
     const first = parseFirst(decodeUtf8(message, 0, message.length));
     if (first === null) return refused('Invalid OAUTHBEARER client first message');
-    return this.tokens.check(first.token).then((checked) => this.answer(checked, first.authorizationId));
+    return this.tokens.check(first.token).then((checked) => this.respond(checked, first.authorizationId));
   }
 
-  private answer(checked: CheckedToken | string, authorizationId: string): SaslStep {
+  private respond(checked: CheckedToken | string, authorizationId: string): SaslStep {
     if (typeof checked === 'string') {
       this.reason = checked;
       return { kind: 'challenge', bytes: utf8(invalidToken) };

@@ -28,8 +28,8 @@ export function oauthSettings(values: ConfigValues): OauthSettings | string {
   if (keysUrl === null) {
     return 'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url: without the keys of the provider no signature can be checked';
   }
-  const refusal = urlRefusal('sasl.oauthbearer.jwks.endpoint.url', keysUrl, values);
-  if (refusal !== null) return refusal;
+  const error = urlError('sasl.oauthbearer.jwks.endpoint.url', keysUrl, values);
+  if (error !== null) return error;
   if (issuer === null && !values.boolean('sasl.oauthbearer.allow.unverified.issuer')) {
     return 'OAUTHBEARER needs sasl.oauthbearer.expected.issuer, or sasl.oauthbearer.allow.unverified.issuer=true to take tokens of any issuer';
   }
@@ -49,7 +49,7 @@ export function oauthSettings(values: ConfigValues): OauthSettings | string {
 }
 
 /** Only URLs that are listed one by one are read, because several people may write to a configuration. */
-export function urlRefusal(key: string, url: string, values: OauthValues): string | null {
+export function urlError(key: string, url: string, values: OauthValues): string | null {
   if (!/^(https?|file):\/\/./.test(url)) return `${key} is not an http, https or file URL`;
   return values.list(allowedUrlsKey).includes(url) ? null : `${key} is a URL that is not in ${allowedUrlsKey}`;
 }

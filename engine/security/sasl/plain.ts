@@ -2,7 +2,7 @@
 import type { Digests } from '../../base/digests.ts';
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
-import { refused, type SaslClient, SaslRefusal, type SaslServer, type SaslStep, userPrincipal } from './exchange.ts';
+import { refused, type SaslClient, SaslRejection, type SaslServer, type SaslStep, userPrincipal } from './exchange.ts';
 import type { LoginModule } from './jaas.ts';
 
 export type PlainUsers = ReadonlyMap<string, string>;
@@ -55,7 +55,7 @@ export function plainClient(name: string, password: string): SaslClient {
     mechanism: 'PLAIN',
     first: () => utf8(`\0${name}\0${password}`),
     next(challenge) {
-      if (challenge.length > 0) throw new SaslRefusal('the server answered a PLAIN log-in with a challenge');
+      if (challenge.length > 0) throw new SaslRejection('the server answered a PLAIN log-in with a challenge');
       return null;
     },
   };

@@ -9,7 +9,7 @@ import { ScramClient } from './scram-client.ts';
 /** Makes the client's side of a log-in, which can be used once. */
 export type SaslClients = () => Promise<SaslClient>;
 
-export interface ClientLogIn {
+export interface ClientAuthentication {
   /** `sasl.mechanism`, or the corresponding key of a node. */
   readonly mechanism: string;
   /** `sasl.jaas.config` */
@@ -22,7 +22,7 @@ export interface ClientLogIn {
 const extensionStart = 'extension_';
 
 /** Throws JaasError if the mechanism needs further settings. */
-export function saslClients({ mechanism, jaas, digests, fetchToken }: ClientLogIn): SaslClients {
+export function saslClients({ mechanism, jaas, digests, fetchToken }: ClientAuthentication): SaslClients {
   if (mechanism === 'GSSAPI') {
     throw new JaasError(
       `the SASL mechanism GSSAPI (Kerberos) is not supported in this release: use one of ${mechanismNames.join(', ')}`,

@@ -2,7 +2,7 @@ import { fromBase64, toBase64 } from '../../base/base64.ts';
 import type { Digests } from '../../base/digests.ts';
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
-import { type SaslClient, SaslRefusal } from './exchange.ts';
+import { type SaslClient, SaslRejection } from './exchange.ts';
 import { type ScramMechanism, scramIterations } from './mechanisms.ts';
 import { clientKey, saltPassword, serverKey, xor } from './scram-keys.ts';
 import { parseServerFirst, toSaslName } from './scram-messages.ts';
@@ -47,7 +47,7 @@ export class ScramClient implements SaslClient {
     const shown = /^v=([A-Za-z0-9+/=]+)/.exec(text);
     const signature = shown === null ? null : fromBase64(shown[1]!);
     if (signature === null || !this.digests.equal(signature, this.expected)) {
-      throw new SaslRefusal("the server could not prove that it knows this user's credential");
+      throw new SaslRejection("the server could not prove that it knows this user's credential");
     }
     return null;
   }
@@ -55,14 +55,14 @@ export class ScramClient implements SaslClient {
   private async prove(serverFirst: string): Promise<Uint8Array> {
     const { digests, kind, login } = this;
     const parsed = parseServerFirst(serverFirst);
-    if (parsed === null) throw new SaslRefusal("the server's answer is not one of SCRAM");
+    if (parsed === null) throw new SaslRejection("the server's answer is not one of SCRAM");
     const { nonce, salt, iterations } = parsed;
     if (!nonce.startsWith(this.nonce) || nonce === this.nonce) {
-      throw new SaslRefusal("the server's nonce does not belong to this log-in");
+      throw new SaslRejection("the server's nonce does not belong to this log-in");
     }
-    if (iterations < scramIterations.least || iterations > mostIterations) {
-      const range = `${scramIterations.least} to ${mostIterations}`;
-      throw new SaslRefusal(`the server asks for ${iterations} iterations; ${range} are allowed`);
+    if (iterations < scramIterations.min || iterations > maxIterations) {
+      const range = `${scramIterations.min} to ${maxIterations}`;
+      throw new SaslRejection(`the server asks for ${iterations} iterations; ${range} are allowed`);
     }
     const { saltedPassword } = await saltPassword(digests, kind, login.password, iterations, salt);
     const withoutProof = `c=${toBase64(utf8(gs2Header))},r=${nonce}`;
@@ -75,4 +75,4 @@ export class ScramClient implements SaslClient {
 }
 
 /** Other servers may use more than Kafka allows. More than this would only keep the client's processor busy. */
-const mostIterations = 1_000_000;
+const maxIterations = 1_000_000;

@@ -71,8 +71,8 @@ export class ScramServer implements SaslServer {
 
   private challenge(first: ClientFirst, found: ScramUser | undefined): SaslStep {
     const credential = found?.credential ?? this.users.decoy(this.mechanism, first.name);
-    if (credential.iterations < scramIterations.least) {
-      return refused(`the credential has ${credential.iterations} iterations, fewer than ${scramIterations.least}`);
+    if (credential.iterations < scramIterations.min) {
+      return refused(`the credential has ${credential.iterations} iterations, fewer than ${scramIterations.min}`);
     }
     const nonce = `${first.nonce}${toBase64(this.digests.randomBytes(nonceBytes))}`;
     const serverFirst = `r=${nonce},s=${toBase64(credential.salt)},i=${credential.iterations}`;

@@ -22,10 +22,10 @@ export class Forwarder {
   }
 
   /** Sends the request's body, or `body` in its place (a request that the broker makes on a client's behalf). */
-  forward(request: Request, answered: (body: Uint8Array | null) => void, body?: Uint8Array): void {
+  forward(request: Request, onResponse: (body: Uint8Array | null) => void, body?: Uint8Array): void {
     const { bytes, end } = request.exchange;
     const sent = body ?? bytes.slice(request.bodyStart, end);
-    this.send(request.api.key, request.version, originOf(request), sent, answered);
+    this.send(request.api.key, request.version, originOf(request), sent, onResponse);
   }
 
   send(
@@ -33,22 +33,27 @@ export class Forwarder {
     version: number,
     origin: ForwardOrigin,
     body: Uint8Array,
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
   ): void {
-    this.sendFrom(origin, false, apiKey, version, body, answered);
+    this.sendFrom(origin, false, apiKey, version, body, onResponse);
   }
 
   /**
    * Sends a request that the broker makes itself (AlterPartition, AllocateProducerIds, AssignReplicasToDirs).
    * `answered` gets null if no controller answered within half a minute: the request may have been carried out or not.
    */
-  sendOwn(apiKey: number, version: number, body: Uint8Array, answered: (body: Uint8Array | null) => void): void {
-    this.sendFrom(ownOrigin, true, apiKey, version, body, answered);
+  sendOwn(apiKey: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
+    this.sendFrom(ownOrigin, true, apiKey, version, body, onResponse);
   }
 
   /** Sends a request that the broker makes on behalf of a client. The client itself needs no permission for it. */
-  sendForClient(apiKey: number, version: number, body: Uint8Array, answered: (body: Uint8Array | null) => void): void {
-    this.sendFrom(ownOrigin, false, apiKey, version, body, answered, true);
+  sendForClient(
+    apiKey: number,
+    version: number,
+    body: Uint8Array,
+    onResponse: (body: Uint8Array | null) => void,
+  ): void {
+    this.sendFrom(ownOrigin, false, apiKey, version, body, onResponse, true);
   }
 
   private sendFrom(
@@ -57,17 +62,17 @@ export class Forwarder {
     apiKey: number,
     version: number,
     body: Uint8Array,
-    answered: (body: Uint8Array | null) => void,
+    onResponse: (body: Uint8Array | null) => void,
     isForClient = false,
   ): void {
     // The controller has a single thread, so it only takes requests that fit a chunk.
     if (body.length > this.mesh.arena.description.largestBytes) {
-      answered(null);
+      onResponse(null);
       return;
     }
     const id = this.nextId;
     this.nextId += 1;
-    this.waiting.set(id, answered);
+    this.waiting.set(id, onResponse);
     const sent = this.mesh.sendControl(this.coordinator, {
       type: 'forward',
       id,
@@ -81,13 +86,13 @@ export class Forwarder {
     } satisfies ForwardMessage);
     if (!sent) {
       this.waiting.delete(id);
-      answered(null);
+      onResponse(null);
     }
   }
 
   replied({ id, body }: ForwardReply): void {
-    const answered = this.waiting.get(id);
+    const onResponse = this.waiting.get(id);
     this.waiting.delete(id);
-    answered?.(body);
+    onResponse?.(body);
   }
 }

@@ -33,8 +33,8 @@ export async function requestProducerIdBlock(
           resolve({ errorCode: errorCode.REQUEST_TIMED_OUT, firstId: 0n, count: 0 });
           return;
         }
-        const answer = decodeAllocateProducerIdsResponse(new Reader(body), version);
-        resolve({ errorCode: answer.errorCode, firstId: answer.producerIdStart, count: answer.producerIdLen });
+        const response = decodeAllocateProducerIdsResponse(new Reader(body), version);
+        resolve({ errorCode: response.errorCode, firstId: response.producerIdStart, count: response.producerIdLen });
       } catch (error) {
         reject(error);
       }

@@ -36,7 +36,7 @@ export function createTopicsAs(
   forwarder: Forwarder,
 ): Promise<CreateTopicsResponse> {
   const origin = originOf(request);
-  return create(topics, (key, version, body, answered) => forwarder.send(key, version, origin, body, answered));
+  return create(topics, (key, version, body, onResponse) => forwarder.send(key, version, origin, body, onResponse));
 }
 
 /** Creates an internal topic with the broker's permissions. Returns the error code; 0 also if the topic exists. */
@@ -57,10 +57,10 @@ async function create(
   const writer = new Writer();
   encodeCreateTopicsRequest(writer, { topics, timeoutMs: creationTimeoutMs }, createTopicsVersion);
   return new Promise((resolve, reject) => {
-    send(apiKey.CreateTopics, createTopicsVersion, writer.toBytes(), (answer) => {
+    send(apiKey.CreateTopics, createTopicsVersion, writer.toBytes(), (response) => {
       try {
-        if (answer === null) throw new Error('the controller could not read a CreateTopics request');
-        resolve(decodeCreateTopicsResponse(new Reader(answer), createTopicsVersion));
+        if (response === null) throw new Error('the controller could not read a CreateTopics request');
+        resolve(decodeCreateTopicsResponse(new Reader(response), createTopicsVersion));
       } catch (error) {
         reject(error);
       }

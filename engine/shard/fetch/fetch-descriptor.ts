@@ -12,7 +12,7 @@ export const fetchArgument = {
   rack: 12,
   takesFiles: 13,
   readable: 7,
-  mustAnswer: 8,
+  mustRespond: 8,
   isStarved: 9,
 } as const;
 

@@ -74,7 +74,7 @@ export class FetchGuests {
       if (link.smallQueue.length >= limits.untoldWordsPerPeer) return;
       this.movedGuests.delete(guest);
       group.evaluate();
-      this.mesh.sendSmall(link, kind.fetchMore, part, group.readable, group.mustAnswer ? 1 : 0);
+      this.mesh.sendSmall(link, kind.fetchMore, part, group.readable, group.mustRespond ? 1 : 0);
     });
   }
 
@@ -89,7 +89,7 @@ export class FetchGuests {
     this.guests.set(key, guest);
     group.probe(() => {
       if (this.guests.get(key) === guest) group.watch(() => this.guestHasMoved(guest));
-      this.answerGuest(link, token, group);
+      this.respondToGuest(link, token, group);
     });
   }
 
@@ -104,13 +104,13 @@ export class FetchGuests {
     this.mesh.onWrote();
   }
 
-  private answerGuest(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
+  private respondToGuest(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = link.sender;
     words[position + descriptorWord.kind] = kind.fetchDone;
     words[position + descriptorWord.length] = oversizeBytes;
     words[position + fetchArgument.readable] = group.readable;
-    words[position + fetchArgument.mustAnswer] = group.mustAnswer ? 1 : 0;
+    words[position + fetchArgument.mustRespond] = group.mustRespond ? 1 : 0;
     words[position + fetchArgument.isStarved] = group.isStarved ? 1 : 0;
   }
 
@@ -118,7 +118,7 @@ export class FetchGuests {
     const token = words[position + descriptorWord.token]!;
     const guest = this.guests.get(`${link.thread}/${words[position + fetchArgument.part]!}`);
     assert(guest !== undefined, 'fetch: a look at nothing that was probed');
-    guest.group.lookAtSizes(() => this.answerGuest(link, token, guest.group));
+    guest.group.lookAtSizes(() => this.respondToGuest(link, token, guest.group));
   }
 
   private readForGuest(link: Link, words: Int32Array, position: number): void {
@@ -152,17 +152,17 @@ export class FetchGuests {
         const aborted = link.arenaWords[at + fetchEntry.abortedChunk]!;
         if (aborted !== noChunk) this.mesh.handOver(aborted, link);
       }
-      if (oversizeAt === -1) this.answerGuest(link, token, group);
-      else this.answerOversize(link, token, group, oversizeAt);
+      if (oversizeAt === -1) this.respondToGuest(link, token, group);
+      else this.respondOversize(link, token, group, oversizeAt);
     });
   }
 
   /** Only the first batch of an answer is read whatever its size, so at most one is that large. */
-  private answerOversize(link: Link, token: number, group: FetchGroup, at: number): void {
+  private respondOversize(link: Link, token: number, group: FetchGroup, at: number): void {
     const { oversize } = this.mesh;
     const { arenaWords } = link;
     if (!link.isDead && !oversize.isFree) {
-      this.waiters.add(() => this.answerOversize(link, token, group, at));
+      this.waiters.add(() => this.respondOversize(link, token, group, at));
       return;
     }
     const block = arenaWords[at + fetchEntry.chunk]!;
@@ -170,7 +170,7 @@ export class FetchGuests {
     if (!link.isDead) oversize.put(link, this.memory.view(block, length));
     this.memory.release(block);
     arenaWords[at + fetchEntry.chunk] = oversizeChunk;
-    this.answerGuest(link, token, group, length);
+    this.respondToGuest(link, token, group, length);
   }
 
   private cancelGuest(link: Link, words: Int32Array, position: number): void {

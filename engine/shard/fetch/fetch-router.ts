@@ -184,11 +184,11 @@ export class FetchRouter implements FetchPort {
   private probeHere(fetch: RoutedFetch, part: FetchPart, local: FetchGroup): void {
     local.probe(() => {
       part.readable = local.readable;
-      part.mustAnswer = local.mustAnswer;
+      part.mustRespond = local.mustRespond;
       if (fetch.isProbing) {
         local.watch(() => {
           local.evaluate();
-          this.perform(fetch, fetch.moved(part, local.readable, local.mustAnswer));
+          this.perform(fetch, fetch.moved(part, local.readable, local.mustRespond));
         });
       }
       this.perform(fetch, fetch.probed(part));
@@ -357,7 +357,7 @@ export class FetchRouter implements FetchPort {
     const oversizeBytes = words[position + descriptorWord.length]!;
     if (oversizeBytes > 0) sent.part.oversize = this.mesh.takeOversize(link, oversizeBytes);
     sent.part.readable = words[position + fetchArgument.readable]!;
-    sent.part.mustAnswer = words[position + fetchArgument.mustAnswer] === 1;
+    sent.part.mustRespond = words[position + fetchArgument.mustRespond] === 1;
     if (sent.isRead) this.mesh.arena.release(sent.part.list, link.thread);
     const { call, part } = sent;
     const isStarved = words[position + fetchArgument.isStarved] === 1;

@@ -25,7 +25,7 @@ export interface FetchPart {
   readonly link: Link | undefined;
   readonly list: ChunkRef;
   readable: number;
-  mustAnswer: boolean;
+  mustRespond: boolean;
   /** Asked, and not answered yet. */
   isBusy: boolean;
   /** Its thread died; nothing more will come. */
@@ -37,7 +37,7 @@ export interface FetchPart {
 /** The state of a part before anything was asked. */
 export const newPart = {
   readable: 0,
-  mustAnswer: false,
+  mustRespond: false,
 
   isBusy: false,
   isDead: false,
@@ -123,10 +123,10 @@ export class RoutedFetch implements Listed {
   }
 
   /** An owner has more to read than at the probe. That also counts while other owners have not answered the probe. */
-  moved(part: FetchPart, readable: number, mustAnswer: boolean): FetchStep {
+  moved(part: FetchPart, readable: number, mustRespond: boolean): FetchStep {
     if (this.state !== 'waiting' && this.state !== 'probing' && this.state !== 'sizing') return 'none';
     part.readable = readable;
-    part.mustAnswer = mustAnswer;
+    part.mustRespond = mustRespond;
     return this.state === 'waiting' ? this.readIfEnough() : 'none';
   }
 
@@ -180,7 +180,7 @@ export class RoutedFetch implements Listed {
     if (lost.length === 0 || this.state === 'done') return 'none';
     for (const part of lost) {
       for (const target of part.targets) target.errorCode = errorCode.NOT_LEADER_OR_FOLLOWER;
-      part.mustAnswer = true;
+      part.mustRespond = true;
       part.isDead = true;
     }
     if (this.state === 'waiting') return this.readIfEnough();
@@ -236,12 +236,12 @@ export class RoutedFetch implements Listed {
 
   private readIfEnough(): FetchStep {
     let readable = 0;
-    let mustAnswer = this.timedOut || this.isCancelled || this.call.maxWaitMs <= 0;
+    let mustRespond = this.timedOut || this.isCancelled || this.call.maxWaitMs <= 0;
     for (const part of this.parts) {
       readable += part.readable;
-      mustAnswer ||= part.mustAnswer;
+      mustRespond ||= part.mustRespond;
     }
-    if (!mustAnswer && readable < this.call.minBytes) return 'none';
+    if (!mustRespond && readable < this.call.minBytes) return 'none';
     return isTight(this.call, this.parts) ? this.askSizes(false) : this.readDealt();
   }
 

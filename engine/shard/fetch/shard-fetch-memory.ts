@@ -37,7 +37,7 @@ export class ShardFetchMemory implements FetchMemory {
   }
 
   get shareBytes(): number {
-    return this.shortage.isNow ? 0 : this.arena.availableBytes(arenaClass.fetch) * limits.answerShareOfMemory;
+    return this.shortage.isNow ? 0 : this.arena.availableBytes(arenaClass.fetch) * limits.responseShareOfMemory;
   }
 
   allocate(minBytes: number, isOfFollower: boolean): number {

@@ -30,6 +30,6 @@ export type HandoffReport =
   | { readonly kind: 'trafficSampled'; readonly flows: readonly Flow[] };
 
 /** Answered when every write that the asked shard had routed before is in its ring. */
-export interface BarrierQuestion {
+export interface BarrierRequest {
   readonly kind: 'barrier';
 }

@@ -1,71 +1,71 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
-import type { PartitionQuestion } from '../../broker/partition-questions.ts';
-import type { MarkerQuestion } from '../../broker/transaction-questions.ts';
+import type { PartitionRequest } from '../../broker/partition-questions.ts';
+import type { MarkerRequest } from '../../broker/transaction-questions.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import type { ShardPlacement, Slot } from '../../metadata/columns/shard-placement.ts';
-import type { Questions } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
 
 /** A question that has one answer for each of its partitions. */
-export type ItemQuestion = PartitionQuestion | MarkerQuestion;
-type Answer = (answers: unknown) => void;
+export type ItemRequest = PartitionRequest | MarkerRequest;
+type ResponseCallback = (responses: unknown) => void;
 
-export interface PlacedQuestionsOptions {
+export interface PlacedRequestsOptions {
   readonly self: ThreadIndex;
   readonly placement: ShardPlacement;
   readonly clock: Clock;
-  readonly questions: Questions;
-  answerHere(question: ItemQuestion, answer: Answer): void;
+  readonly requests: ShardRequests;
+  respondLocally(request: ItemRequest, respond: ResponseCallback): void;
 }
 
 /**
  * Hides handoffs from those who ask about partitions. A question waits while one of its partitions is being handed
  * off, and items that have another owner by now are passed on to it.
  */
-export class PlacedQuestions {
-  private readonly options: PlacedQuestionsOptions;
-  private readonly unanswered = new Set<readonly Slot[]>();
+export class PlacedRequests {
+  private readonly options: PlacedRequestsOptions;
+  private readonly pending = new Set<readonly Slot[]>();
 
-  constructor(options: PlacedQuestionsOptions) {
+  constructor(options: PlacedRequestsOptions) {
     this.options = options;
   }
 
   /** The slots of the questions that this shard is answering. */
   busySlots(): Slot[] {
-    return [...this.unanswered].flat();
+    return [...this.pending].flat();
   }
 
-  answer(question: ItemQuestion, answer: Answer): void {
+  respond(request: ItemRequest, respond: ResponseCallback): void {
     const { placement, clock, self } = this.options;
-    const slots = question.items.map((item) =>
+    const slots = request.items.map((item) =>
       'row' in item
         ? placement.slotOfRow(item.row)
         : placement.slotOf(topicNameHashOfString(item.topic), item.partition),
     );
     const owners = slots.map((slot) => placement.settledOwnerOf(slot));
-    if (owners.includes(-1)) clock.schedule(handoffLimits.retryMs, () => this.answer(question, answer));
-    else if (owners.some((owner) => owner !== self)) this.passOn(question, owners, answer);
+    if (owners.includes(-1)) clock.schedule(handoffLimits.retryMs, () => this.respond(request, respond));
+    else if (owners.some((owner) => owner !== self)) this.passOn(request, owners, respond);
     else {
-      this.unanswered.add(slots);
-      this.options.answerHere(question, (answers) => {
-        this.unanswered.delete(slots);
-        answer(answers);
+      this.pending.add(slots);
+      this.options.respondLocally(request, (responses) => {
+        this.pending.delete(slots);
+        respond(responses);
       });
     }
   }
 
-  private passOn(question: ItemQuestion, owners: readonly ThreadIndex[], answer: Answer): void {
+  private passOn(request: ItemRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
     const byOwner = Map.groupBy(owners.keys(), (index) => owners[index]!);
-    const answers: unknown[] = new Array(owners.length);
+    const responses: unknown[] = new Array(owners.length);
     let left = byOwner.size;
     let hasOwnerDied = false;
     for (const [owner, indexes] of byOwner) {
-      const items = indexes.map((index) => question.items[index]);
-      this.options.questions.ask(owner, { ...question, items } as ItemQuestion, (given) => {
+      const items = indexes.map((index) => request.items[index]);
+      this.options.requests.ask(owner, { ...request, items } as ItemRequest, (given) => {
         if (given === undefined) hasOwnerDied = true;
-        else for (const [at, index] of indexes.entries()) answers[index] = given[at];
-        if (--left === 0) answer(hasOwnerDied ? undefined : answers);
+        else for (const [at, index] of indexes.entries()) responses[index] = given[at];
+        if (--left === 0) respond(hasOwnerDied ? undefined : responses);
       });
     }
   }

@@ -7,30 +7,30 @@ import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { Questions } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
 import { type Flow, type HandoffCommand, type HandoffReport, noConnection, noSlot } from './handoff-messages.ts';
-import { PlacedQuestions, type PlacedQuestionsOptions } from './placed-questions.ts';
+import { PlacedRequests, type PlacedRequestsOptions } from './placed-questions.ts';
 import { SlotRelease } from './slot-release.ts';
 
-export interface ShardHandoffsOptions extends Pick<PlacedQuestionsOptions, 'answerHere'> {
+export interface ShardHandoffsOptions extends Pick<PlacedRequestsOptions, 'respondLocally'> {
   readonly self: ThreadIndex;
   readonly nodeId: number;
   readonly clock: Clock;
   readonly replicas: ShardReplicas;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   /** Whether a share group has state for the partition on this shard. */
   isShared(row: PartitionRow): boolean;
 }
 
 /** A shard's part in handoffs: it carries out the coordinator's commands. */
 export class ShardHandoffs {
-  readonly questions: PlacedQuestions;
+  readonly requests: PlacedRequests;
   readonly sample = new TrafficSample();
   private readonly options: ShardHandoffsOptions;
 
   constructor(options: ShardHandoffsOptions) {
     this.options = options;
-    this.questions = new PlacedQuestions({ ...options, placement: options.replicas.metadata.placement });
+    this.requests = new PlacedRequests({ ...options, placement: options.replicas.metadata.placement });
   }
 
   obey(command: HandoffCommand, report: (report: HandoffReport) => void): void {
@@ -59,7 +59,7 @@ export class ShardHandoffs {
       const { topic, partition } = parseDirectoryName(name);
       return metadata.placement.slotOf(topicNameHashOfString(topic), partition);
     });
-    return new Set([...ofDirectories, ...this.questions.busySlots()]);
+    return new Set([...ofDirectories, ...this.requests.busySlots()]);
   }
 
   private sampleTraffic(done: (flows: Flow[]) => void): void {

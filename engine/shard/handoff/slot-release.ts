@@ -4,15 +4,15 @@ import { handoffLimits } from '../../base/shard-limits.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Readiness } from '../../replica/replica-handoff.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { Questions } from '../partitions/questions.ts';
-import type { BarrierQuestion, HandoffReport } from './handoff-messages.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
+import type { BarrierRequest, HandoffReport } from './handoff-messages.ts';
 
 export interface SlotReleaseOptions {
   readonly self: ThreadIndex;
   readonly nodeId: number;
   readonly clock: Clock;
   readonly replicas: ShardReplicas;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   /** Slots in which something is under way that their replicas do not know of. */
   busySlots(): ReadonlySet<Slot>;
   /** Whether another part of the shard keeps state for the partition. */
@@ -51,10 +51,10 @@ export class SlotRelease {
   }
 
   start(): void {
-    const { questions } = this.options;
+    const { requests } = this.options;
     const shards = this.behindBarrier;
     for (let shard = 0; shard < shards; shard++) {
-      questions.ask(shard, { kind: 'barrier' } satisfies BarrierQuestion, (passed) => {
+      requests.ask(shard, { kind: 'barrier' } satisfies BarrierRequest, (passed) => {
         if (passed === true && --this.behindBarrier === 0) this.look();
       });
     }

@@ -7,7 +7,7 @@ import { apiKey as keys } from '../../protocol/generated/api-rows.js';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { LeaderConnection } from '../../replica/fetcher.ts';
 import { RpcClient } from '../../rpc/rpc-client.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 
 /** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
 export type Connect = (host: string, port: number, events: TransportEvents, connected: () => void) => Transport;
@@ -16,7 +16,7 @@ export interface BrokerConnectionOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly connect: Connect;
-  readonly logIn?: RpcLogIn | undefined;
+  readonly authentication?: RpcAuthentication | undefined;
   /** The listener by which brokers talk to each other. */
   readonly listener: string;
   cluster(): ClusterView;
@@ -29,7 +29,7 @@ export interface ConnectionUse {
 }
 
 /** Room for what surrounds the records in an answer. */
-const answerOverheadBytes = 1024 * 1024;
+const responseOverheadBytes = 1024 * 1024;
 
 /** The connection to one broker, at the address that the last image gives. */
 export class BrokerConnection implements LeaderConnection {
@@ -54,13 +54,13 @@ export class BrokerConnection implements LeaderConnection {
     version: number,
     body: Uint8Array,
     timeoutMs: number,
-    answered: (answer: Uint8Array | null) => void,
+    onResponse: (response: Uint8Array | null) => void,
   ): void {
-    const { cluster, listener, clock, connect, nodeId, logIn } = this.options;
+    const { cluster, listener, clock, connect, nodeId, authentication } = this.options;
     const broker = cluster().brokers.find(({ id }) => id === this.leader);
     const endpoint = broker?.endpoints.find((each) => each.listener === listener);
     if (endpoint === undefined) {
-      clock.schedule(0, () => answered(null));
+      clock.schedule(0, () => onResponse(null));
       return;
     }
     const { host, port } = endpoint;
@@ -73,12 +73,12 @@ export class BrokerConnection implements LeaderConnection {
       connect: (events, connected) => connect(host, port, events, connected),
       clock,
       clientId: `broker-${nodeId}-fetcher`,
-      maxResponseBytes: limits.oversizeBytes + answerOverheadBytes,
-      keptAnswerBytes: this.use.sharesBuffer ? rpcLimits.keptAnswerBytes : 0,
-      logIn,
+      maxResponseBytes: limits.oversizeBytes + responseOverheadBytes,
+      keptResponseBytes: this.use.sharesBuffer ? rpcLimits.keptResponseBytes : 0,
+      authentication,
     });
-    this.client.send(apiKey, version, body, timeoutMs, (answer) => {
-      answered(this.isHurried && answer !== null ? new Uint8Array(answer) : answer);
+    this.client.send(apiKey, version, body, timeoutMs, (response) => {
+      onResponse(this.isHurried && response !== null ? new Uint8Array(response) : response);
     });
   }
 

@@ -15,7 +15,7 @@ export class CleanerSlots {
   }
 
   static allocate(): SharedArrayBuffer {
-    return new SharedArrayBuffer(cleanerLimits.mostThreads * 4);
+    return new SharedArrayBuffer(cleanerLimits.maxThreads * 4);
   }
 
   /** The shard died, and its cleanings with it. */
@@ -26,8 +26,8 @@ export class CleanerSlots {
 
   /** Takes one of the first `threads` slots; -1 if none is free. */
   take(threads: number): number {
-    const most = Math.min(threads, this.words.length);
-    for (let slot = 0; slot < most; slot++) {
+    const max = Math.min(threads, this.words.length);
+    for (let slot = 0; slot < max; slot++) {
       if (Atomics.compareExchange(this.words, slot, 0, this.holder) === 0) return slot;
     }
     return -1;

@@ -125,7 +125,7 @@ export class LogCleaner {
     this.visit(rows, visit, () => {
       this.isLooking = false;
       const ratios = [...candidates, ...this.looks.values()].map(({ dirtyRatio }) => dirtyRatio);
-      this.dirtiestRatio = ratios.reduce((most, ratio) => Math.max(most, ratio), 0);
+      this.dirtiestRatio = ratios.reduce((max, ratio) => Math.max(max, ratio), 0);
       candidates.sort((a, b) => a.triedMs - b.triedMs || b.dirtyRatio - a.dirtyRatio);
       for (const { row } of candidates) if (!this.begin(row)) break;
     });

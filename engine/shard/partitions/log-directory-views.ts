@@ -5,17 +5,17 @@ import type { LogDirectoryView } from '../../broker/services.ts';
 import type { LogDirectory } from '../../replica/log-directory.ts';
 
 /** Asks for the size and free space of the volume that holds a path; undefined if that fails. */
-export type AskVolumeSpace = (path: string, answered: (space: VolumeSpace | undefined) => void) => void;
+export type AskVolumeSpace = (path: string, onResponse: (space: VolumeSpace | undefined) => void) => void;
 
 /** What DescribeLogDirs says about the directories themselves. */
 export function viewLogDirectories(
   directories: readonly LogDirectory[],
   ids: readonly (DirectoryId | undefined)[],
   askSpace: AskVolumeSpace | undefined,
-  answered: (directories: readonly LogDirectoryView[]) => void,
+  onResponse: (directories: readonly LogDirectoryView[]) => void,
 ): void {
   const views: LogDirectoryView[] = new Array(directories.length);
-  const oneDone = countdown(directories.length, () => answered(views));
+  const oneDone = countdown(directories.length, () => onResponse(views));
   directories.forEach(({ disk }, index) => {
     const one = (space: VolumeSpace | undefined): void => {
       const { totalBytes = -1, usableBytes = -1 } = space ?? {};

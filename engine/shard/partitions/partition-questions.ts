@@ -2,21 +2,21 @@ import { countdown } from '../../base/countdown.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
 import type {
-  AlterLogDirAnswer,
   AlterLogDirItem,
-  DeleteRecordsAnswer,
+  AlterLogDirResult,
   DeleteRecordsItem,
-  EpochEndAnswer,
+  DeleteRecordsResult,
   EpochEndItem,
+  EpochEndResponse,
   JoinItem,
-  ListOffsetsAnswer,
   ListOffsetsItem,
-  LogSizeAnswer,
+  ListOffsetsResult,
+  LogSizeResponse,
   PartitionItem,
-  PartitionQuestion,
+  PartitionRequest,
   PartitionResponse,
-  ProducersAnswer,
   ProducersItem,
+  ProducersResponse,
   WakeListQuery,
   WakeListResult,
 } from '../../broker/partition-questions.ts';
@@ -30,69 +30,69 @@ import { consumerError, restoreStep } from '../../replica/restore.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
 /** Answers other threads' questions about partitions that this shard owns: one answer for each item, in order. */
-export function answerPartitionQuestion(
+export function respondToPartitionRequest(
   replicas: ShardReplicas,
-  question: PartitionQuestion,
-  answer: (answers: PartitionResponse<PartitionQuestion>) => void,
+  request: PartitionRequest,
+  respond: (responses: PartitionResponse<PartitionRequest>) => void,
 ): void {
-  switch (question.kind) {
+  switch (request.kind) {
     case 'listOffsets':
       forEach(
         replicas,
-        question.items,
+        request.items,
         failedLookup,
-        answer,
-        (partition, item, done) => lookUpOffset(partition, item, question, done),
-        question.replicaId !== readerId.comparer,
+        respond,
+        (partition, item, done) => lookUpOffset(partition, item, request, done),
+        request.replicaId !== readerId.comparer,
       );
       break;
     case 'epochEnds':
-      forEach(replicas, question.items, failedEpochEnd, answer, findEpochEnd);
+      forEach(replicas, request.items, failedEpochEnd, respond, findEpochEnd);
       break;
     case 'deleteRecords':
-      forEach(replicas, question.items, failedDelete, answer, deleteRecords);
+      forEach(replicas, request.items, failedDelete, respond, deleteRecords);
       break;
     case 'restore':
-      forEach(replicas, question.items, restoreError, answer, (partition, { step }, done) =>
+      forEach(replicas, request.items, restoreError, respond, (partition, { step }, done) =>
         restoreStep(partition, step, done),
       );
       break;
     case 'producers':
       forEach(
         replicas,
-        question.items,
-        (code): ProducersAnswer => ({ errorCode: code, producers: [] }),
-        answer,
+        request.items,
+        (code): ProducersResponse => ({ errorCode: code, producers: [] }),
+        respond,
         describeProducers,
       );
       break;
     case 'logSizes':
       forEach(
         replicas,
-        question.items,
-        (code): LogSizeAnswer => ({ errorCode: code, sizeBytes: 0, logDirectory: -1 }),
-        answer,
+        request.items,
+        (code): LogSizeResponse => ({ errorCode: code, sizeBytes: 0, logDirectory: -1 }),
+        respond,
         sizeOf,
       );
       break;
     case 'alterLogDirs':
-      alterLogDirs(replicas, question.items, answer);
+      alterLogDirs(replicas, request.items, respond);
       break;
     case 'joins':
-      answer(question.items.map((item) => join(replicas, item, question.follower, question.brokerEpoch)));
+      respond(request.items.map((item) => join(replicas, item, request.follower, request.brokerEpoch)));
       break;
   }
 }
 
 /** The result cancels a wait. */
-export function answerCallQuestion(
+export function respondToCallRequest(
   { sleepers }: ShardReplicas,
   { step, follower, cursor }: WakeListQuery,
-  answer: (answer: WakeListResult) => void,
+  respond: (response: WakeListResult) => void,
   sharedMs: () => number,
 ): (() => void) | undefined {
-  if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => answer(true));
-  answer(sleepers && { ...sleepers.calls.read(follower, cursor), readAtMs: sharedMs() });
+  if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => respond(true));
+  respond(sleepers && { ...sleepers.calls.read(follower, cursor), readAtMs: sharedMs() });
   return undefined;
 }
 
@@ -102,55 +102,55 @@ function join({ metadata, sleepers }: ShardReplicas, item: JoinItem, follower: n
   return isCurrent && sleepers?.join(row, leaderEpoch, follower, brokerEpoch) === true;
 }
 
-function forEach<Item extends PartitionItem, Answer>(
+function forEach<Item extends PartitionItem, Response>(
   replicas: ShardReplicas,
   items: readonly Item[],
-  failed: (code: number) => Answer,
-  answer: (answers: Answer[]) => void,
-  ask: (partition: Partition, item: Item, done: (answer: Answer) => void) => void,
+  failed: (code: number) => Response,
+  respond: (responses: Response[]) => void,
+  ask: (partition: Partition, item: Item, done: (response: Response) => void) => void,
   onlyOfLeader = true,
 ): void {
-  const answers: Answer[] = new Array(items.length);
-  const one = countdown(items.length, () => answer(answers));
+  const responses: Response[] = new Array(items.length);
+  const one = countdown(items.length, () => respond(responses));
   items.forEach((item, index) => {
     const { row, topicGeneration } = item;
     const partition = onlyOfLeader ? replicas.find(row, topicGeneration) : replicas.findReplica(row, topicGeneration);
     if (typeof partition === 'number') {
-      answers[index] = failed(partition);
+      responses[index] = failed(partition);
       one();
       return;
     }
     partition.whenOpen(() => {
       const refused = partition.readError(-1, onlyOfLeader);
       if (refused !== 0) {
-        answers[index] = failed(refused);
+        responses[index] = failed(refused);
         one();
         return;
       }
       ask(partition, item, (given) => {
-        answers[index] = given;
+        responses[index] = given;
         one();
       });
     });
   });
 }
 
-const failedLookup = (code: number): ListOffsetsAnswer => ({
+const failedLookup = (code: number): ListOffsetsResult => ({
   errorCode: code,
   offset: -1,
   timestampMs: -1,
   leaderEpoch: -1,
 });
-const failedEpochEnd = (code: number): EpochEndAnswer => ({ errorCode: code, leaderEpoch: -1, endOffset: -1 });
-const failedDelete = (code: number): DeleteRecordsAnswer => ({ errorCode: code, lowWatermark: -1 });
+const failedEpochEnd = (code: number): EpochEndResponse => ({ errorCode: code, leaderEpoch: -1, endOffset: -1 });
+const failedDelete = (code: number): DeleteRecordsResult => ({ errorCode: code, lowWatermark: -1 });
 
 function lookUpOffset(
   partition: Partition,
   item: ListOffsetsItem,
-  question: Extract<PartitionQuestion, { kind: 'listOffsets' }>,
-  done: (answer: ListOffsetsAnswer) => void,
+  request: Extract<PartitionRequest, { kind: 'listOffsets' }>,
+  done: (response: ListOffsetsResult) => void,
 ): void {
-  const { readCommitted, replicaId } = question;
+  const { readCommitted, replicaId } = request;
   const refused =
     partition.readError(item.currentLeaderEpoch, replicaId !== readerId.comparer) ||
     (replicaId === readerId.consumer ? consumerError(partition) : 0);
@@ -171,7 +171,7 @@ function lookUpOffset(
     done({ errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: partition.leaderEpoch });
     return;
   }
-  findOffset(partition, item.timestampMs, question.timeoutMs ?? 0, (found) => {
+  findOffset(partition, item.timestampMs, request.timeoutMs ?? 0, (found) => {
     if (typeof found === 'number') {
       done(failedLookup(found));
       return;
@@ -186,7 +186,7 @@ function lookUpOffset(
   });
 }
 
-function findEpochEnd(partition: Partition, item: EpochEndItem, done: (answer: EpochEndAnswer) => void): void {
+function findEpochEnd(partition: Partition, item: EpochEndItem, done: (response: EpochEndResponse) => void): void {
   const refused = partition.readError(item.currentLeaderEpoch) || consumerError(partition);
   if (refused !== 0) {
     done(failedEpochEnd(refused));
@@ -199,7 +199,7 @@ function findEpochEnd(partition: Partition, item: EpochEndItem, done: (answer: E
 function deleteRecords(
   partition: Partition,
   item: DeleteRecordsItem,
-  done: (answer: DeleteRecordsAnswer) => void,
+  done: (response: DeleteRecordsResult) => void,
 ): void {
   if (!partition.mayDeleteRecords) {
     done(failedDelete(errorCode.POLICY_VIOLATION));
@@ -216,8 +216,12 @@ function deleteRecords(
   );
 }
 
-function describeProducers(partition: Partition, item: ProducersItem, done: (answer: ProducersAnswer) => void): void {
-  const some = partition.log.producers.entries().entries().drop(item.skip).take(limits.producersPerAnswer);
+function describeProducers(
+  partition: Partition,
+  item: ProducersItem,
+  done: (response: ProducersResponse) => void,
+): void {
+  const some = partition.log.producers.entries().entries().drop(item.skip).take(limits.producersPerResponse);
   const producers = some.map(([producerId, entry]) => ({
     producerId: BigInt(producerId),
     producerEpoch: entry.epoch,
@@ -229,7 +233,7 @@ function describeProducers(partition: Partition, item: ProducersItem, done: (ans
   done({ errorCode: 0, producers: [...producers] });
 }
 
-function sizeOf(partition: Partition, _item: PartitionItem, done: (answer: LogSizeAnswer) => void): void {
+function sizeOf(partition: Partition, _item: PartitionItem, done: (response: LogSizeResponse) => void): void {
   done({ errorCode: 0, sizeBytes: partition.log.sizeBytes, logDirectory: partition.logDirectory });
 }
 
@@ -237,13 +241,13 @@ function sizeOf(partition: Partition, _item: PartitionItem, done: (answer: LogSi
 function alterLogDirs(
   replicas: ShardReplicas,
   items: readonly AlterLogDirItem[],
-  answer: (answers: AlterLogDirAnswer[]) => void,
+  respond: (responses: AlterLogDirResult[]) => void,
 ): void {
-  const answers: AlterLogDirAnswer[] = new Array(items.length);
-  const oneDone = countdown(items.length, () => answer(answers));
+  const responses: AlterLogDirResult[] = new Array(items.length);
+  const oneDone = countdown(items.length, () => respond(responses));
   items.forEach(({ topic, partition, directory }, index) => {
     alterLogDirectory(replicas, topic, partition, directory, (code) => {
-      answers[index] = { errorCode: code };
+      responses[index] = { errorCode: code };
       oneDone();
     });
   });

@@ -2,7 +2,7 @@ import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { Logger } from '../../base/logger.ts';
-import { upkeepLimits } from '../../base/partition-limits.ts';
+import { maintenanceLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -14,7 +14,7 @@ import type { ShardConfig } from '../shard-config.ts';
  * What a shard's partitions need as time passes: flushes that are due, retention, the expiry of silent producers,
  * closing logs that are not in use, and recovery of logs that the last process did not close.
  */
-export class PartitionUpkeep {
+export class PartitionMaintenance {
   /** What waited in the partitions that this shard leads, at the last look. */
   gauges = { delayedRecords: 0, retryDeadLetters: 0 };
   private readonly replicas: ShardReplicas;
@@ -67,13 +67,13 @@ export class PartitionUpkeep {
   private tellTime(now: number): void {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
-    const isCrowded = replicas.liveCount > upkeepLimits.livePartitions;
+    const isCrowded = replicas.liveCount > maintenanceLimits.livePartitions;
     replicas.nowMs = now;
-    replicas.idleMs = isCrowded ? Math.min(idleMs, upkeepLimits.crowdedIdleMs) : idleMs;
+    replicas.idleMs = isCrowded ? Math.min(idleMs, maintenanceLimits.crowdedIdleMs) : idleMs;
   }
 
   private get idleCheckMs(): number {
-    return Math.min(upkeepLimits.idleCheckMs, this.replicas.idleMs);
+    return Math.min(maintenanceLimits.idleCheckMs, this.replicas.idleMs);
   }
 
   /** Directories that still hold logs in need of recovery. */
@@ -123,7 +123,7 @@ export class PartitionUpkeep {
    * open for a while.
    */
   private keepForRetries(partition: Partition): void {
-    const isCrowded = this.replicas.liveCount > upkeepLimits.livePartitions;
+    const isCrowded = this.replicas.liveCount > maintenanceLimits.livePartitions;
     if (!isCrowded && partition.log.producers.size > 0) partition.usage.keptSinceMs = this.replicas.nowMs;
   }
 
@@ -218,7 +218,7 @@ export class PartitionUpkeep {
       this.replicas,
       this.slices,
       rows,
-      upkeepLimits.visitsAtOnce,
+      maintenanceLimits.visitsAtOnce,
       (partition, next) => this.applyRetention(partition, next),
       oneDone,
     );
@@ -262,7 +262,7 @@ export class PartitionUpkeep {
       if (!this.replicas.dropIdle(partition, () => {})) continue;
       if (isLight) lightCloses += 1;
       else closes += 1;
-      if (closes >= upkeepLimits.closesPerCheck || lightCloses >= upkeepLimits.lightClosesPerCheck) return;
+      if (closes >= maintenanceLimits.closesPerCheck || lightCloses >= maintenanceLimits.lightClosesPerCheck) return;
     }
   }
 }

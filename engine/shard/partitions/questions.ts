@@ -1,13 +1,13 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Mesh } from '../../threads/mesh.ts';
-import type { AnswerMessage, AskMessage, CancelMessage } from '../../threads/messages.ts';
+import type { AskMessage, CancelMessage, ResponseMessage } from '../../threads/messages.ts';
 import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 
 /**
  * Answers a question that another thread (or this one) asks, at once or later. The function returned cancels the
  * question: it may be called until there is an answer, and then none is needed.
  */
-export type Answerer = (question: ShardRequest, answer: (answer: unknown) => void) => (() => void) | undefined;
+export type Responder = (request: ShardRequest, respond: (response: unknown) => void) => (() => void) | undefined;
 
 /** Cancels a question: its answer is no longer waited for. */
 export interface Asked {
@@ -15,17 +15,17 @@ export interface Asked {
 }
 
 /** Questions between threads: rare ones, each a control message with an answer. */
-export class Questions {
+export class ShardRequests {
   private readonly mesh: Mesh;
-  private readonly answerer: Answerer;
-  private readonly waiting = new Map<number, { thread: ThreadIndex; answered: (answer: unknown) => void }>();
+  private readonly responder: Responder;
+  private readonly waiting = new Map<number, { thread: ThreadIndex; onResponse: (response: unknown) => void }>();
   /** Questions of other threads that can be cancelled, by thread and number. */
   private readonly open = new Map<ThreadIndex, Map<number, () => void>>();
   private nextId = 1;
 
-  constructor(mesh: Mesh, answerer: Answerer) {
+  constructor(mesh: Mesh, responder: Responder) {
     this.mesh = mesh;
-    this.answerer = answerer;
+    this.responder = responder;
   }
 
   /**
@@ -33,19 +33,19 @@ export class Questions {
    */
   ask<Request extends ShardRequest>(
     thread: ThreadIndex,
-    question: Request,
+    request: Request,
     onResponse: (response: ShardResponse<Request> | undefined) => void,
   ): Asked {
     // A control message has no type, so both ends rely on `ShardResponse`.
-    const answered = onResponse as (answer: unknown) => void;
-    if (thread === this.mesh.self) return this.askHere(question, answered);
+    const responded = onResponse as (response: unknown) => void;
+    if (thread === this.mesh.self) return this.askHere(request, responded);
     const id = this.nextId;
     this.nextId += 1;
-    this.waiting.set(id, { thread, answered });
-    const sent = this.mesh.sendControl(thread, { type: 'ask', id, question } satisfies AskMessage);
+    this.waiting.set(id, { thread, onResponse: responded });
+    const sent = this.mesh.sendControl(thread, { type: 'ask', id, request } satisfies AskMessage);
     if (!sent) {
       this.waiting.delete(id);
-      answered(undefined);
+      responded(undefined);
     }
     return {
       cancel: () => {
@@ -55,27 +55,27 @@ export class Questions {
     };
   }
 
-  asked(thread: ThreadIndex, { id, question }: AskMessage): void {
+  asked(thread: ThreadIndex, { id, request }: AskMessage): void {
     const asker = this.mesh.link(thread);
-    let isAnswered = false;
-    const cancel = this.answerer(question as ShardRequest, (answer) => {
-      isAnswered = true;
+    let hasResponse = false;
+    const cancel = this.responder(request as ShardRequest, (response) => {
+      hasResponse = true;
       // The questions of the dead thread's successor have the same numbers.
       if (asker.isDead) return;
       this.open.get(thread)?.delete(id);
-      const sent = this.mesh.sendControl(thread, { type: 'answer', id, answer } satisfies AnswerMessage);
-      if (!sent) this.mesh.sendControl(thread, { type: 'answer', id, answer: undefined } satisfies AnswerMessage);
+      const sent = this.mesh.sendControl(thread, { type: 'answer', id, response } satisfies ResponseMessage);
+      if (!sent) this.mesh.sendControl(thread, { type: 'answer', id, response: undefined } satisfies ResponseMessage);
     });
-    if (cancel === undefined || isAnswered) return;
+    if (cancel === undefined || hasResponse) return;
     const open = this.open.get(thread) ?? new Map<number, () => void>();
     this.open.set(thread, open);
     open.set(id, cancel);
   }
 
-  answered({ id, answer }: AnswerMessage): void {
+  onResponse({ id, response }: ResponseMessage): void {
     const waiting = this.waiting.get(id);
     this.waiting.delete(id);
-    waiting?.answered(answer);
+    waiting?.onResponse(response);
   }
 
   cancelled(thread: ThreadIndex, { id }: CancelMessage): void {
@@ -92,16 +92,16 @@ export class Questions {
     for (const [id, waiting] of this.waiting) {
       if (waiting.thread !== thread) continue;
       this.waiting.delete(id);
-      waiting.answered(undefined);
+      waiting.onResponse(undefined);
     }
   }
 
-  private askHere(question: ShardRequest, answered: (answer: unknown) => void): Asked {
+  private askHere(request: ShardRequest, onResponse: (response: unknown) => void): Asked {
     let isOver = false;
-    const cancel = this.answerer(question, (answer) => {
+    const cancel = this.responder(request, (response) => {
       if (isOver) return;
       isOver = true;
-      answered(answer);
+      onResponse(response);
     });
     return {
       cancel: () => {

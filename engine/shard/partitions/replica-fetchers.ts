@@ -59,9 +59,9 @@ export class ReplicaFetchers implements Followers {
 
   /** How many committed records are missing in the partition that is furthest behind. */
   maxLag(): number {
-    let most = 0;
-    for (const { log } of this.following.values()) most = Math.max(most, log.partition.replication.lag);
-    return most;
+    let max = 0;
+    for (const { log } of this.following.values()) max = Math.max(max, log.partition.replication.lag);
+    return max;
   }
 
   follow(partition: Partition, leader: NodeId, isInIsr: boolean): void {

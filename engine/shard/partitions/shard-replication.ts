@@ -12,7 +12,7 @@ import { IsrChanges } from '../../replica/isr-changes.ts';
 import type { BrokerStates } from '../../replica/leadership.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { SleepOptions } from '../../replica/sleep/sleep-options.ts';
-import { nodeLogIn, type RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import { nodeAuthentication, type RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
@@ -74,7 +74,7 @@ class ClusterBrokers implements BrokerStates {
 export class ShardReplication {
   readonly host: ReplicationHost;
   /** How this shard logs in at other brokers. */
-  readonly logIn: RpcLogIn;
+  readonly authentication: RpcAuthentication;
   readonly fetchers: ReplicaFetchers | undefined;
   readonly sleep: SleepOptions | undefined;
   private readonly config: ShardConfig;
@@ -86,7 +86,7 @@ export class ShardReplication {
     const { nodeId } = start;
     const { clock, logger, checksum, connect } = environment;
     this.config = config;
-    this.logIn = brokerLogIn(environment, config);
+    this.authentication = brokerAuthentication(environment, config);
     this.clock = clock;
     const lagTimeMaxMs = (): number => config.number('replica.lag.time.max.ms');
     const brokerEpoch = (): number => brokerEpochOf(cluster(), nodeId);
@@ -94,7 +94,7 @@ export class ShardReplication {
       nodeId,
       clock,
       brokerEpoch,
-      send: (version, body, answered) => parts.forwarder().sendOwn(apiKey.AlterPartition, version, body, answered),
+      send: (version, body, onResponse) => parts.forwarder().sendOwn(apiKey.AlterPartition, version, body, onResponse),
     });
     const { leader, follower } = start.replicationRates;
     const quota = (rate: typeof leader, key: string): NodeQuota =>
@@ -118,7 +118,7 @@ export class ShardReplication {
       nodeId,
       clock,
       connect,
-      logIn: this.logIn,
+      authentication: this.authentication,
       listener: config.fixed.interBrokerListenerName,
       cluster,
     };
@@ -176,8 +176,8 @@ function fetcherSettings(config: ShardConfig) {
 }
 
 /** How this shard logs in at other brokers. */
-function brokerLogIn(environment: ShardEnvironment, config: ShardConfig): RpcLogIn {
+function brokerAuthentication(environment: ShardEnvironment, config: ShardConfig): RpcAuthentication {
   const { digests, fetchToken, random, logger } = environment;
   const listenerName = config.fixed.interBrokerListenerName;
-  return nodeLogIn({ listenerName, config: () => config.effective, digests, fetchToken, random, logger });
+  return nodeAuthentication({ listenerName, config: () => config.effective, digests, fetchToken, random, logger });
 }

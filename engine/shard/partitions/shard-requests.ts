@@ -1,55 +1,55 @@
-/** The requests that shards send each other through `Questions`, and the type of the response to each. */
-import type { GroupAnswer, GroupQuestion } from '../../broker/group-questions.ts';
+/** The requests that shards send each other through `ShardRequests`, and the type of the response to each. */
+import type { GroupRequest, GroupResponse } from '../../broker/group-questions.ts';
 import type {
-  PartitionQuestion,
+  PartitionRequest,
   PartitionResults,
   WakeListQuery,
   WakeListResult,
 } from '../../broker/partition-questions.ts';
-import type { MarkerQuestion, TransactionAnswer, TransactionQuestion } from '../../broker/transaction-questions.ts';
+import type { MarkerRequest, TransactionRequest, TransactionResponse } from '../../broker/transaction-questions.ts';
 import type { ShardLoad } from '../../protocol/load-report.ts';
-import type { ShareQuestion, ShareResponses } from '../../protocol/share-calls.ts';
+import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { StateResult } from '../../protocol/share-state.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
-import type { BarrierQuestion } from '../handoff/handoff-messages.ts';
-import type { ShareStateQuestion } from '../share-state/local-coordinators.ts';
-import type { MachineAnswer } from '../topic-machines/machine-kind.ts';
-import type { UnreadAnswer } from '../watch/local-unread.ts';
+import type { BarrierRequest } from '../handoff/handoff-messages.ts';
+import type { ShareStateRequest } from '../share-state/local-coordinators.ts';
+import type { MachineResponse } from '../topic-machines/machine-kind.ts';
+import type { UnreadResponse } from '../watch/local-unread.ts';
 
-export type WatchQuestion =
+export type WatchRequest =
   | { readonly kind: 'watch'; readonly about: 'load'; readonly withGroups: boolean }
   | { readonly kind: 'watch'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
 
 export type ShardRequest =
-  | PartitionQuestion
+  | PartitionRequest
   | WakeListQuery
-  | GroupQuestion
-  | TransactionQuestion
-  | MarkerQuestion
-  | ShareStateQuestion
-  | ShareQuestion
-  | WatchQuestion
-  | BarrierQuestion;
+  | GroupRequest
+  | TransactionRequest
+  | MarkerRequest
+  | ShareStateRequest
+  | SharePartitionRequest
+  | WatchRequest
+  | BarrierRequest;
 
 type PartitionResponses = { readonly [Kind in keyof PartitionResults]: readonly PartitionResults[Kind][] };
 
 /** By the kind of the request. */
 interface ShardResponses extends PartitionResponses {
   readonly calls: WakeListResult;
-  readonly groups: GroupAnswer;
-  readonly transactions: TransactionAnswer;
+  readonly groups: GroupResponse;
+  readonly transactions: TransactionResponse;
   readonly markers: readonly number[];
-  readonly shareState: MachineAnswer<readonly StateResult[]>;
+  readonly shareState: MachineResponse<readonly StateResult[]>;
   readonly barrier: true;
 }
 
 interface WatchResponses {
   readonly load: ShardLoad;
-  readonly unread: readonly UnreadAnswer[];
+  readonly unread: readonly UnreadResponse[];
 }
 
-export type ShardResponse<Request extends ShardRequest> = Request extends ShareQuestion
+export type ShardResponse<Request extends ShardRequest> = Request extends SharePartitionRequest
   ? ShareResponses[Request['step']]
-  : Request extends WatchQuestion
+  : Request extends WatchRequest
     ? WatchResponses[Request['about']]
     : ShardResponses[Exclude<Request['kind'], 'share' | 'watch'>];

@@ -14,9 +14,9 @@ export interface ResultSender {
    * Writes the completion of a request, and returns the words that it lies in. If the completion names a wait, entries
    * without an error wait for replicas, and `endWait` tells their result.
    */
-  answer(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
+  respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
   /** Where the entry's words lie in the completion that `answer` has just made. */
-  readonly answerAt: number;
+  readonly responsePosition: number;
   endWait(link: Link, wait: number, tag: number, code: number): void;
 }
 
@@ -44,8 +44,8 @@ class PeerResults {
    */
   protected beginWait(): number {
     const { link } = this;
-    if (link.unansweredWaitsLeft > 0) {
-      link.unansweredWaitsLeft -= 1;
+    if (link.pendingWaitsLeft > 0) {
+      link.pendingWaitsLeft -= 1;
       return noWait;
     }
     link.lastWait = link.lastWait === 0x7fffffff ? noWait + 1 : link.lastWait + 1;
@@ -60,7 +60,7 @@ class PeerResults {
   protected tellEnd(tag: number, code: number, isLast: boolean): boolean {
     const { sender, link, wait } = this;
     if (wait === noWait) {
-      if (isLast) link.unansweredWaitsLeft += 1;
+      if (isLast) link.pendingWaitsLeft += 1;
       return false;
     }
     if (code !== 0) sender.endWait(link, wait, tag, code);
@@ -73,7 +73,7 @@ class PeerResults {
 export class OneResult extends PeerResults implements AppendSink {
   written(_tag: number, baseOffset: number, timeMs: number): void {
     const wait = this.beginWait();
-    if (wait !== noWait) this.answer(wait, 0, baseOffset, timeMs, undefined);
+    if (wait !== noWait) this.respond(wait, 0, baseOffset, timeMs, undefined);
   }
 
   completed(
@@ -85,18 +85,18 @@ export class OneResult extends PeerResults implements AppendSink {
     wasWritten: boolean,
   ): void {
     if (wasWritten && this.tellEnd(tag, code, true)) return;
-    this.answer(noWait, code, baseOffset, timeMs, detail === undefined ? undefined : new Map([[0, detail]]));
+    this.respond(noWait, code, baseOffset, timeMs, detail === undefined ? undefined : new Map([[0, detail]]));
   }
 
-  private answer(
+  private respond(
     wait: number,
     code: number,
     baseOffset: number,
     timeMs: number,
     details: Map<number, ProduceDetail> | undefined,
   ): void {
-    const words = this.sender.answer(this.link, this.token, details, wait);
-    putResult(words, this.sender.answerAt, code, baseOffset, timeMs);
+    const words = this.sender.respond(this.link, this.token, details, wait);
+    putResult(words, this.sender.responsePosition, code, baseOffset, timeMs);
   }
 }
 
@@ -119,7 +119,7 @@ export class ManyResults extends PeerResults implements AppendSink {
     this.unwritten -= 1;
     if (this.unwritten > 0) return;
     const wait = this.beginWait();
-    if (wait !== noWait) this.answer(wait);
+    if (wait !== noWait) this.respond(wait);
   }
 
   completed(
@@ -142,11 +142,11 @@ export class ManyResults extends PeerResults implements AppendSink {
     }
     if (wasWritten && this.tellEnd(tag, code, isLast)) return;
     this.put(tag, code, baseOffset, timeMs);
-    if (isLast) this.answer(noWait);
+    if (isLast) this.respond(noWait);
   }
 
-  private answer(wait: number): void {
-    this.sender.answer(this.link, this.token, this.details, wait);
+  private respond(wait: number): void {
+    this.sender.respond(this.link, this.token, this.details, wait);
   }
 
   private put(tag: number, code: number, baseOffset: number, timeMs: number): void {

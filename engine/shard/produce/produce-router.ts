@@ -256,7 +256,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 
   /** Writes a completion. `details` by entry go with it in a chunk of ours, if one is free. */
-  answer(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array {
+  respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array {
     const { sender } = link;
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = sender;
@@ -268,12 +268,12 @@ export class ProduceRouter implements ProducePort, ResultSender {
       words[position + descriptorWord.chunk] = sent.chunk;
       words[position + descriptorWord.length] = sent.length;
     }
-    this.answerAt = position + descriptorWord.argument;
+    this.responsePosition = position + descriptorWord.argument;
     return words;
   }
 
   /** Where the entry's words lie in the completion that `answer` has just made. */
-  answerAt = 0;
+  responsePosition = 0;
 
   endWait(link: Link, wait: number, tag: number, code: number): void {
     this.mesh.sendSmall(link, kind.produceCompleted, wait, tag, code);

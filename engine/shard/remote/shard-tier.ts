@@ -88,15 +88,15 @@ export class ShardTier {
     this.link.close();
   }
 
-  status(answered: (answer: TierStatusResponse) => void): void {
-    let isAnswered = false;
-    const answer = (status: TierStatusResponse): void => {
+  status(onResponse: (response: TierStatusResponse) => void): void {
+    let hasResponse = false;
+    const respond = (status: TierStatusResponse): void => {
       late.cancel();
-      if (!isAnswered) answered(status);
-      isAnswered = true;
+      if (!hasResponse) onResponse(status);
+      hasResponse = true;
     };
-    const late = this.parts.clock.schedule(statusWaitMs, () => answer('silent'));
-    this.link.ask(services.status, null, (_, status) => answer(status ?? 'silent'));
+    const late = this.parts.clock.schedule(statusWaitMs, () => respond('silent'));
+    this.link.ask(services.status, null, (_, status) => respond(status ?? 'silent'));
   }
 
   applied(delta: ShardDelta): void {

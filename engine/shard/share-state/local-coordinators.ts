@@ -11,10 +11,10 @@ import {
   shareStateTopic,
   stateResult,
 } from '../../protocol/share-state.ts';
-import type { MachineAnswer } from '../topic-machines/machine-kind.ts';
-import type { MachineQuestion } from '../topic-machines/topic-machines.ts';
+import type { MachineResponse } from '../topic-machines/machine-kind.ts';
+import type { MachineRequest } from '../topic-machines/topic-machines.ts';
 
-export interface ShareStateQuestion extends MachineQuestion<readonly StateStep[]> {
+export interface ShareStateRequest extends MachineRequest<readonly StateStep[]> {
   readonly kind: 'shareState';
 }
 
@@ -23,13 +23,13 @@ export interface LocalCoordinatorsOptions {
   readonly metadata: SharedMetadata;
   ask(
     owner: ThreadIndex,
-    question: ShareStateQuestion,
-    answered: (answer: MachineAnswer<readonly StateResult[]> | undefined) => void,
+    request: ShareStateRequest,
+    onResponse: (response: MachineResponse<readonly StateResult[]> | undefined) => void,
   ): void;
 }
 
 /** The steps of one question, and their results, must fit a message between threads. */
-const stepsPerQuestion = 100;
+const stepsPerRequest = 100;
 
 /** Finds the share coordinator of a key, and asks those of this node. */
 export class LocalCoordinators {
@@ -59,12 +59,12 @@ export class LocalCoordinators {
       if (partitions.leader(row) !== nodeId) continue;
       const owner = metadata.placement.shardOf(topics.nameHashOf(topicRow), partition);
       const topicGeneration = topics.generationOf(topicRow);
-      for (let from = 0; from < indexes.length; from += stepsPerQuestion) {
-        const some = indexes.slice(from, from + stepsPerQuestion);
+      for (let from = 0; from < indexes.length; from += stepsPerRequest) {
+        const some = indexes.slice(from, from + stepsPerRequest);
         one.add();
-        ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (answer) => {
-          const code = answer?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE;
-          for (const [place, i] of some.entries()) results[i] = answer?.reply?.[place] ?? stateResult(code);
+        ask(owner, { kind: 'shareState', row, topicGeneration, call: some.map((i) => steps[i]!) }, (response) => {
+          const code = response?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE;
+          for (const [place, i] of some.entries()) results[i] = response?.reply?.[place] ?? stateResult(code);
           one();
         });
       }

@@ -34,7 +34,7 @@ interface StateRequest {
   readonly topics: readonly Topic<{ readonly partition: number }>[];
 }
 
-interface Answered
+interface ResponseCallback
   extends StateOutcome,
     Partial<Pick<StateResult, 'stateEpoch' | 'leaderEpoch' | 'deliveryCompleteCount'>> {
   readonly partition: number;
@@ -42,7 +42,10 @@ interface Answered
   readonly stateBatches?: readonly WireBatch[];
 }
 
-const codecs: Record<StateStep['op'], CallCodecs<StateRequest, { readonly results: readonly Topic<Answered>[] }>> = {
+const codecs: Record<
+  StateStep['op'],
+  CallCodecs<StateRequest, { readonly results: readonly Topic<ResponseCallback>[] }>
+> = {
   initialize: { ...initializeRequest, decode: initializeResponse },
   read: { ...readRequest, decode: readResponse },
   write: { ...writeRequest, decode: writeResponse },
@@ -66,13 +69,13 @@ export function askBroker(
   calls.call(node, codecs[op], { groupId: key.groupId, topics }, (response) => {
     const results = new Map<string, StateResult>();
     for (const { topicId, partitions } of response?.results ?? []) {
-      for (const answered of partitions) results.set(`${topicId}:${answered.partition}`, resultOf(answered));
+      for (const responded of partitions) results.set(`${topicId}:${responded.partition}`, resultOf(responded));
     }
-    done(steps.map(({ key: { topicId, partition } }) => results.get(`${topicId}:${partition}`) ?? unanswered));
+    done(steps.map(({ key: { topicId, partition } }) => results.get(`${topicId}:${partition}`) ?? pending));
   });
 }
 
-const unanswered = stateResult(errorCode.COORDINATOR_NOT_AVAILABLE);
+const pending = stateResult(errorCode.COORDINATOR_NOT_AVAILABLE);
 
 function partitionOf(step: StateStep) {
   const { partition } = step.key;
@@ -90,10 +93,16 @@ function partitionOf(step: StateStep) {
   }
 }
 
-function resultOf(answered: Answered): StateResult {
-  const { stateEpoch = 0, leaderEpoch = 0, deliveryCompleteCount = -1, startOffset = 0n, stateBatches = [] } = answered;
+function resultOf(responded: ResponseCallback): StateResult {
+  const {
+    stateEpoch = 0,
+    leaderEpoch = 0,
+    deliveryCompleteCount = -1,
+    startOffset = 0n,
+    stateBatches = [],
+  } = responded;
   return {
-    ...stateResult(answered.errorCode, answered.errorCode === 0 ? null : answered.errorMessage),
+    ...stateResult(responded.errorCode, responded.errorCode === 0 ? null : responded.errorMessage),
     stateEpoch,
     leaderEpoch,
     deliveryCompleteCount,

@@ -5,11 +5,11 @@ import { decodeStateRecord, encodeStateRecord, type StateRecord } from '../../gr
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { type StateResult, type StateStep, shareStateTopic } from '../../protocol/share-state.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import { createInternalTopic } from '../controller/topic-creation.ts';
-import type { Questions } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { TopicMachines, type TopicMachinesOptions } from '../topic-machines/topic-machines.ts';
 import { LocalCoordinators } from './local-coordinators.ts';
@@ -21,8 +21,8 @@ export interface ShardShareStateOptions {
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metrics: Metrics;
-  readonly logIn: RpcLogIn;
-  questions(): Questions;
+  readonly authentication: RpcAuthentication;
+  requests(): ShardRequests;
   forwarder(): Forwarder;
   cluster(): ClusterView;
 }
@@ -42,17 +42,18 @@ export class ShardShareState {
 
   constructor(options: ShardShareStateOptions) {
     this.options = options;
-    const { machines, start, environment, logIn, questions, cluster } = options;
+    const { machines, start, environment, authentication, requests, cluster } = options;
     const { clock, defer, connect, softwareVersion = 'unknown' } = environment;
     const { nodeId } = start;
     const listener = machines.config.fixed.interBrokerListenerName;
-    const calls = connect && new BrokerCalls({ nodeId, softwareVersion, clock, connect, logIn, listener, cluster });
+    const calls =
+      connect && new BrokerCalls({ nodeId, softwareVersion, clock, connect, authentication, listener, cluster });
     this.calls = calls;
     this.machines = this.createMachines();
     const local = new LocalCoordinators({
       nodeId,
       metadata: machines.replicas.metadata,
-      ask: (owner, question, answered) => questions().ask(owner, question, answered),
+      ask: (owner, request, onResponse) => requests().ask(owner, request, onResponse),
     });
     this.client = new StateClient({
       nodeId,

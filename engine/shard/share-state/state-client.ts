@@ -133,8 +133,8 @@ export class StateClient implements ShareStateService {
     this.ready = [];
     for (const [node, some] of Map.groupBy(lines, (line) => (this.isClosed ? -1 : coordinatorOf(stepOf(line).key)))) {
       if (node === null) createTopic();
-      if (node === null || node < 0) for (const line of some) this.answered(line, unavailable);
-      else if (node === nodeId) askHere(take(some), (results) => this.answeredAll(some, results));
+      if (node === null || node < 0) for (const line of some) this.onResponse(line, unavailable);
+      else if (node === nodeId) askHere(take(some), (results) => this.hasRespondedToAll(some, results));
       else
         for (const [name, same] of Map.groupBy(some, (line) => requestName(node, line))) this.request(node, name, same);
     }
@@ -151,15 +151,15 @@ export class StateClient implements ShareStateService {
     this.options.askBroker(node, take(lines), (results) => {
       this.requests.delete(name);
       for (const line of later) this.send(line);
-      this.answeredAll(lines, results);
+      this.hasRespondedToAll(lines, results);
     });
   }
 
-  private answeredAll(lines: readonly Line[], results: readonly StateResult[]): void {
-    for (const [index, line] of lines.entries()) this.answered(line, results[index]!);
+  private hasRespondedToAll(lines: readonly Line[], results: readonly StateResult[]): void {
+    for (const [index, line] of lines.entries()) this.onResponse(line, results[index]!);
   }
 
-  private answered(line: Line, result: StateResult): void {
+  private onResponse(line: Line, result: StateResult): void {
     const { clock, exists } = this.options;
     const { step, callers, giveUpAtMs } = line.calls[0]!;
     line.isSent = false;

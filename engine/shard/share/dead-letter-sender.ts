@@ -16,8 +16,8 @@ import { readPage } from './read-page.ts';
 const firstRetryMs = 100;
 const longestRetryMs = 5_000;
 /** The limits of one write, and of the read for it. */
-const mostLetters = 1_000;
-const mostBytes = 512 * 1024;
+const maxLetters = 1_000;
+const limitBytes = 512 * 1024;
 
 export interface SenderHost {
   readonly clock: Clock;
@@ -79,7 +79,7 @@ export class DeadLetterSender {
       this.write(topic, due, copiesDeadLetters ? logStartOffset : Number.POSITIVE_INFINITY, new Map());
       return;
     }
-    readPage(partition, { from, bound, maxBytes: mostBytes, readsCommitted: false }, (page) => {
+    readPage(partition, { from, bound, maxBytes: limitBytes, readsCommitted: false }, (page) => {
       if (this.isClosed) return;
       if (typeof page === 'number') this.failed(`their records cannot be read: ${errorName(page)}`);
       else if (page.upTo === from) this.failed('their records cannot be read yet');
@@ -99,7 +99,7 @@ export class DeadLetterSender {
     let copiedBytes = 0;
     let next = due[0]!.first;
     let at = 0;
-    for (; at < bytes.length && copiedBytes < mostBytes; at += batchSizeBytes(bytes, at)) {
+    for (; at < bytes.length && copiedBytes < limitBytes; at += batchSizeBytes(bytes, at)) {
       const first = next;
       next = storedLastOffset(bytes, at) + 1;
       if (!due.some((some) => some.first < next && some.last >= first)) continue;
@@ -124,7 +124,7 @@ export class DeadLetterSender {
     const maxBytes = host.deadLetters.maxBytes(topic);
     const letters: Letter[] = [];
     let end = 0;
-    let room = Math.min(maxBytes, mostBytes);
+    let room = Math.min(maxBytes, limitBytes);
     for (const [offset, of] of offsetsOf(due, upTo)) {
       const letter = deadLetter(origin, offset, of, copies.get(offset));
       room -= letterBytes(letter);
@@ -166,7 +166,7 @@ export class DeadLetterSender {
 function offsetsOf(due: readonly GivenUp[], upTo: number): [number, GivenUp][] {
   const offsets: [number, GivenUp][] = [];
   for (const some of due) {
-    for (let offset = some.first; offset <= some.last && offset < upTo && offsets.length < mostLetters; offset++) {
+    for (let offset = some.first; offset <= some.last && offset < upTo && offsets.length < maxLetters; offset++) {
       offsets.push([offset, some]);
     }
   }

@@ -17,7 +17,7 @@ import type { ShardConfig } from '../shard-config.ts';
 const produceCodecs = { apiKey, lowestVersion, highestVersion, encode, decode };
 const replicationTimeoutMs = 20_000;
 /** The limit of a batch of dead letters, unless its topic has a lower one or a single letter is larger. */
-const mostBatchBytes = 1024 * 1024;
+const maxBatchBytes = 1024 * 1024;
 const enableKey = 'errors.deadletterqueue.group.enable';
 const nameKey = 'errors.deadletterqueue.topic.name';
 /** A dead-letter topic may have a dead-letter topic of its own. This is the max length of such a chain. */
@@ -54,8 +54,8 @@ export class DeadLetterWriter {
   maxBytes(topic: string): number {
     const { metadata, config } = this.options;
     const row = metadata.topics.findByNameString(topic);
-    const most = row < 0 ? config.number('message.max.bytes') : config.topicSettings(row).validation.maxMessageBytes;
-    return most - batchHeaderBytes;
+    const max = row < 0 ? config.number('message.max.bytes') : config.topicSettings(row).validation.maxMessageBytes;
+    return max - batchHeaderBytes;
   }
 
   /** The letters of one partition go to one partition, in their order. `done` may be called at once. */
@@ -71,7 +71,7 @@ export class DeadLetterWriter {
     const { clock, checksum, compression, logger } = this.options;
     const maxBytes = this.maxBytes(topic);
     const builder = new BatchBuilder();
-    let room = Math.min(maxBytes, mostBatchBytes);
+    let room = Math.min(maxBytes, maxBatchBytes);
     for (const letter of letters) {
       room -= letterBytes(letter);
       if (room < 0 && builder.recordCount > 0) break;

@@ -19,9 +19,9 @@ import { Batches } from '../../share/batches.ts';
 import type { Page } from './read-page.ts';
 
 /** The limit for the read-ahead of all share partitions of a shard together. */
-const mostKeptBytes = 64 * 1024 * 1024;
+const maxKeptBytes = 64 * 1024 * 1024;
 /** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
-const mostReadingBytes = 32 * 1024 * 1024;
+const maxReadingBytes = 32 * 1024 * 1024;
 
 const cursor = new RecordCursor();
 
@@ -35,7 +35,7 @@ export class ReadAheads {
 
   /** False: the read must not begin now, and `resume` is called when it may. */
   beginRead(bytes: number, resume: () => void): boolean {
-    if (this.readingBytes >= mostReadingBytes) {
+    if (this.readingBytes >= maxReadingBytes) {
       this.waiting.push(resume);
       return false;
     }
@@ -47,7 +47,7 @@ export class ReadAheads {
     this.readingBytes -= bytes;
     if (this.isResuming) return;
     this.isResuming = true;
-    while (this.readingBytes < mostReadingBytes && this.waiting.length > 0) this.waiting.shift()!();
+    while (this.readingBytes < maxReadingBytes && this.waiting.length > 0) this.waiting.shift()!();
     this.isResuming = false;
   }
 
@@ -57,7 +57,7 @@ export class ReadAheads {
     this.filled.delete(ahead);
     if (bytes === 0) return;
     for (const oldest of this.filled.keys()) {
-      if (this.keptBytes <= mostKeptBytes) break;
+      if (this.keptBytes <= maxKeptBytes) break;
       oldest.clear();
     }
     this.filled.set(ahead, bytes);

@@ -7,7 +7,7 @@ import type { Partition } from '../../replica/partition.ts';
 import { copyVisible, partOf, tierPage } from '../../replica/tier.ts';
 
 /** How often a read is repeated because its segment was replaced. */
-const mostTries = 4;
+const maxAttempts = 4;
 
 /** All batches of a log between two offsets. `upTo` equals `from` if nothing could be read. */
 export interface Page {
@@ -35,7 +35,7 @@ export function readPage(
   partition: Partition,
   request: PageRequest,
   done: (page: Page | number) => void,
-  tries = mostTries,
+  tries = maxAttempts,
 ): void {
   const { log } = partition;
   const { from, bound, maxBytes, readsCommitted } = request;

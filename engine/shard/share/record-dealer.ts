@@ -8,10 +8,10 @@ import { ReadAhead, type ReadAheads } from './read-ahead.ts';
 import { type Page, readPage, waitsForTier } from './read-page.ts';
 import type { Seat } from './waiting-fetch.ts';
 
-const leastReadBytes = 256 * 1024;
+const minReadBytes = 256 * 1024;
 const tierPageBytes = 1024 * 1024;
 /** Released records may lie far before the new ones. This limits how much of the log between them one fetch reads. */
-const mostBytesAfterReturned = 1024 * 1024;
+const maxBytesAfterReturned = 1024 * 1024;
 /** After so many reads without a pause, other work has its turn. */
 const readsAtOnce = 16;
 
@@ -96,7 +96,7 @@ export class RecordDealer {
     if (!ahead.has(from)) return true;
     // A leading gap or hidden batch is skipped first, so that it does not count against the limits of the fetch.
     if (ahead.batches.firstVisible(from) > from) return false;
-    const enoughBytes = from < endOffset ? Math.min(fetch.leftBytes, mostBytesAfterReturned) : fetch.leftBytes;
+    const enoughBytes = from < endOffset ? Math.min(fetch.leftBytes, maxBytesAfterReturned) : fetch.leftBytes;
     return ahead.upTo < Math.min(bound, endOffset + this.wantedCount(fetch)) && ahead.bytesFrom(from) < enoughBytes;
   }
 
@@ -116,7 +116,7 @@ export class RecordDealer {
     const from = ahead.has(needed) ? ahead.upTo : needed;
     const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(seat.fetch)), seat.fetch.leftBytes);
     const { readsCommitted } = this;
-    const maxBytes = Math.max(leastReadBytes, guessBytes);
+    const maxBytes = Math.max(minReadBytes, guessBytes);
     let hasReturned = false;
     this.isReading = true;
     if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;

@@ -8,19 +8,19 @@ import type { Metrics } from '../../metrics/metrics.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareResponses } from '../../protocol/share-calls.ts';
 import {
-  type ShareFetchQuestion,
   type ShareItem,
   type ShareOutcome,
-  type ShareQuestion,
+  type SharePartitionFetch,
+  type SharePartitionRequest,
   succeeded,
 } from '../../protocol/share-calls.ts';
 import type { ShareStateClient } from '../../protocol/share-state.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import { createInternalTopic } from '../controller/topic-creation.ts';
-import type { Questions } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
 import { LedShare, notLoaded, type ShareHost } from './led-share.ts';
@@ -37,10 +37,10 @@ export interface ShardSharesOptions extends SettingsSources {
   readonly replicas: ShardReplicas;
   readonly states: ShareStateClient;
   readonly metrics: Metrics;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   readonly produce: ProducePort;
   readonly forwarder: Forwarder;
-  readonly logIn: RpcLogIn;
+  readonly authentication: RpcAuthentication;
 }
 
 /** A shard's part of share groups: the share partitions of the partitions that it leads, and its clients' sessions. */
@@ -57,7 +57,7 @@ export class ShardShares {
   private readonly fetches = new FreshMap<number, WaitingFetch>();
 
   constructor(options: ShardSharesOptions) {
-    const { environment, replicas, states, metrics, questions } = options;
+    const { environment, replicas, states, metrics, requests } = options;
     const { clock, clientLog: logger, compression } = environment;
     const settings = new ShareSettingsTable(options);
     this.replicas = replicas;
@@ -82,40 +82,40 @@ export class ShardShares {
     this.services = {
       sessions: new ShareSessions(),
       // The compiler does not resolve `ShardResponse` for a generic request.
-      ask: (owner, question, answered) => questions.ask(owner, question, answered as (answer: unknown) => void),
+      ask: (owner, request, onResponse) => requests.ask(owner, request, onResponse as (response: unknown) => void),
       countEviction: () => metrics.add('shareEvictions', 1),
       lockMsOf: (groupId) => settings.of(groupId).lockMs,
     };
   }
 
-  answer(
-    question: ShareQuestion,
-    answer: (answer: ShareResponses[ShareQuestion['step']]) => void,
+  respond(
+    request: SharePartitionRequest,
+    respond: (response: ShareResponses[SharePartitionRequest['step']]) => void,
   ): (() => void) | undefined {
-    switch (question.step) {
+    switch (request.step) {
       case 'fetch':
-        return this.fetch(question, answer);
+        return this.fetch(request, respond);
       case 'stop':
-        this.fetches.get(question.fetchId)?.finish();
-        answer(null);
+        this.fetches.get(request.fetchId)?.finish();
+        respond(null);
         break;
       case 'acknowledge':
-        this.each(question, answer, (share, { batches }, done) => share.acknowledge(question.memberId, batches, done));
+        this.each(request, respond, (share, { batches }, done) => share.acknowledge(request.memberId, batches, done));
         break;
       case 'giveBack':
-        this.each(question, answer, (share, { acquired }, done) => {
-          share.giveBack(question.memberId, acquired);
+        this.each(request, respond, (share, { acquired }, done) => {
+          share.giveBack(request.memberId, acquired);
           done(succeeded);
         });
         break;
       case 'leave':
-        this.each(question, answer, (share, _item, done) => share.leave(question.memberId, done));
+        this.each(request, respond, (share, _item, done) => share.leave(request.memberId, done));
         break;
       case 'progress':
-        answer(question.items.map((item) => this.find(question.groupId, item)?.progress() ?? null));
+        respond(request.items.map((item) => this.find(request.groupId, item)?.progress() ?? null));
         break;
       case 'opened':
-        answer(this.services.sessions.openedElsewhere(question.groupId, question.memberId));
+        respond(this.services.sessions.openedElsewhere(request.groupId, request.memberId));
     }
     return undefined;
   }
@@ -175,11 +175,11 @@ export class ShardShares {
     return share;
   }
 
-  private fetch(question: ShareFetchQuestion, answer: (deliveries: ShareResponses['fetch']) => void): () => void {
-    const { fetchId, groupId, memberId, items, terms } = question;
+  private fetch(request: SharePartitionFetch, respond: (deliveries: ShareResponses['fetch']) => void): () => void {
+    const { fetchId, groupId, memberId, items, terms } = request;
     const fetch = new WaitingFetch(memberId, terms, this.clock, (deliveries) => {
       this.fetches.delete(fetchId);
-      answer(deliveries);
+      respond(deliveries);
     });
     this.fetches.set(fetchId, fetch);
     const nowMs = this.clock.monotonicMs();
@@ -200,11 +200,11 @@ export class ShardShares {
 
   private each<Item extends ShareItem>(
     { groupId, items }: { readonly groupId: string; readonly items: readonly Item[] },
-    answer: (outcomes: readonly ShareOutcome[]) => void,
+    respond: (outcomes: readonly ShareOutcome[]) => void,
     act: (share: LedShare, item: Item, done: (outcome: ShareOutcome) => void) => void,
   ): void {
     const outcomes: ShareOutcome[] = new Array(items.length);
-    const oneDone = countdown(items.length, () => answer(outcomes));
+    const oneDone = countdown(items.length, () => respond(outcomes));
     items.forEach((item, index) => {
       const done = (outcome: ShareOutcome): void => {
         outcomes[index] = outcome;
@@ -217,11 +217,18 @@ export class ShardShares {
   }
 }
 
-function brokerCalls({ start, environment, config, logIn, cluster }: ShardSharesOptions): BrokerCalls | undefined {
+function brokerCalls({
+  start,
+  environment,
+  config,
+  authentication,
+  cluster,
+}: ShardSharesOptions): BrokerCalls | undefined {
   const { clock, connect, softwareVersion = 'unknown' } = environment;
   const listener = config.fixed.interBrokerListenerName;
   return (
-    connect && new BrokerCalls({ nodeId: start.nodeId, softwareVersion, clock, connect, logIn, listener, cluster })
+    connect &&
+    new BrokerCalls({ nodeId: start.nodeId, softwareVersion, clock, connect, authentication, listener, cluster })
   );
 }
 

@@ -49,10 +49,10 @@ export class ShareSettingsTable {
 
 /** A group's own values are limited to the broker's range, which may have changed since they were set. */
 function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): ShareSettings {
-  const limited = (name: string, ofBroker: string, least: string, most: string): number => {
+  const limited = (name: string, ofBroker: string, min: string, max: string): number => {
     const text = own.get(name);
     if (text === undefined) return broker.number(ofBroker);
-    return Math.min(Math.max(Number(text), broker.number(least)), broker.number(most));
+    return Math.min(Math.max(Number(text), broker.number(min)), broker.number(max));
   };
   const textOf = (name: string): string | undefined => own.get(name)?.trim();
   const backoffMs = Number(own.get('millrace.share.retry.backoff.ms') ?? 0);

@@ -117,9 +117,9 @@ export class StoredState {
       if (this.isClosed) return;
       const outcome = read.errorCode !== 0 || this.isOwn(read) ? read : stateResult(errorCode.FENCED_STATE_EPOCH);
       this.isInDoubt = outcome.errorCode !== 0;
-      if (this.isInDoubt) this.answered(outcomeForMember(outcome));
+      if (this.isInDoubt) this.onResponse(outcomeForMember(outcome));
       else if (records.hasChanges) this.write();
-      else this.answered(succeeded);
+      else this.onResponse(succeeded);
     });
   }
 
@@ -155,11 +155,11 @@ export class StoredState {
     const change = { stateEpoch, leaderEpoch: leaderEpoch(), startOffset, deliveryCompleteCount, stateBatches };
     client.write(key, change, (outcome) => {
       if (outcome.errorCode === 0) this.known = knownAfter(this.known.batchesEnd, change);
-      if (!this.isClosed) this.answered(outcome.errorCode === 0 ? succeeded : outcomeForMember(outcome));
+      if (!this.isClosed) this.onResponse(outcome.errorCode === 0 ? succeeded : outcomeForMember(outcome));
     });
   }
 
-  private answered(outcome: ShareOutcome): void {
+  private onResponse(outcome: ShareOutcome): void {
     const { records, clock, written, refused } = this.options;
     this.isFailing = outcome.errorCode !== 0;
     if (this.isFailing && outcome.errorCode !== errorCode.COORDINATOR_NOT_AVAILABLE) {

@@ -94,7 +94,7 @@ export class WaitingFetch {
   isOver = false;
   private readonly deliveries: ShareDelivery[] = [];
   private readonly clock: Clock;
-  private readonly answer: (deliveries: readonly ShareDelivery[]) => void;
+  private readonly respond: (deliveries: readonly ShareDelivery[]) => void;
   private timer: Timer | undefined;
   /** It responds as soon as no partition is still being asked. */
   private isDue: boolean;
@@ -106,12 +106,12 @@ export class WaitingFetch {
     memberId: string,
     terms: FetchTerms,
     clock: Clock,
-    answer: (deliveries: readonly ShareDelivery[]) => void,
+    respond: (deliveries: readonly ShareDelivery[]) => void,
   ) {
     this.memberId = memberId;
     this.terms = terms;
     this.clock = clock;
-    this.answer = answer;
+    this.respond = respond;
     this.leftRecords = terms.maxRecords;
     this.leftBytes = terms.maxBytes;
     this.takesOneBatch = terms.takesOneBatch;
@@ -159,7 +159,7 @@ export class WaitingFetch {
     this.isOver = true;
     this.timer?.cancel();
     for (const seat of this.seats) seat.source.withdraw(seat);
-    this.answer(this.deliveries);
+    this.respond(this.deliveries);
   }
 
   private timeUp(): void {

@@ -36,6 +36,6 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
 }
 
 /** `errorCode` not 0: the machine was not asked, for that reason. */
-export type MachineAnswer<Reply> =
+export type MachineResponse<Reply> =
   | { readonly errorCode: 0; readonly reply: Reply }
   | { readonly errorCode: number; readonly reply: null };

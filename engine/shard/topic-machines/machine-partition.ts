@@ -12,7 +12,7 @@ import { Append, type AppendSink } from '../../replica/append.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { Watch } from '../../replica/watches.ts';
-import type { MachineAnswer, MachineKind, PrunableSource } from './machine-kind.ts';
+import type { MachineKind, MachineResponse, PrunableSource } from './machine-kind.ts';
 
 export interface MachinePartitionOptions<
   Call,
@@ -30,7 +30,7 @@ export interface MachinePartitionOptions<
   readonly checksum: Checksum;
   readonly compression: Compression;
   /** max.message.bytes of the topic. */
-  readonly mostBatchBytes: () => number;
+  readonly maxBatchBytes: () => number;
   /** The partition's log takes no more records, or the machine failed unexpectedly (`error`). */
   readonly lost: (partition: MachinePartition<Call, Reply, Rec, Message, Machine>, error?: unknown) => void;
 }
@@ -63,7 +63,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private deletedTopics: DeletedTopic[] = [];
   /** Transactions that ended meanwhile: their markers may lie behind what is read. */
   private endedTransactions: { readonly producerId: bigint; readonly isCommitted: boolean }[] = [];
-  private readonly waiters = new Map<number, (answer: MachineAnswer<Reply>) => void>();
+  private readonly waiters = new Map<number, (response: MachineResponse<Reply>) => void>();
   private nextWaiter = 1;
   private isSettling = false;
   private isOver = false;
@@ -114,10 +114,10 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   /** Returns a function that gives the call up: its answer is dropped. */
-  call(call: Call, answer: (answer: MachineAnswer<Reply>) => void): () => void {
+  call(call: Call, respond: (response: MachineResponse<Reply>) => void): () => void {
     const waiter = this.nextWaiter;
     this.nextWaiter += 1;
-    this.waiters.set(waiter, answer);
+    this.waiters.set(waiter, respond);
     this.take((now) => this.machine.call(call, waiter, now));
     return () => this.waiters.delete(waiter);
   }
@@ -177,7 +177,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private refuseWaiters(): void {
     const waiters = [...this.waiters.values()];
     this.waiters.clear();
-    for (const answer of waiters) answer({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
+    for (const respond of waiters) respond({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
   }
 
   /** Followers move their starts when they fetch, so nothing waits for them. */
@@ -204,19 +204,19 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
 
   private carryOut(effect: MachineEffect<Reply, Rec, Message>): void {
     if (effect.kind === 'answer') {
-      const answer = this.waiters.get(effect.waiter);
+      const respond = this.waiters.get(effect.waiter);
       this.waiters.delete(effect.waiter);
-      answer?.({ errorCode: 0, reply: effect.reply });
+      respond?.({ errorCode: 0, reply: effect.reply });
       return;
     }
     if (effect.kind === 'send') {
       this.options.kind.send(effect.message, this.source);
       return;
     }
-    const { kind, checksum, compression, mostBatchBytes } = this.options;
+    const { kind, checksum, compression, maxBatchBytes } = this.options;
     const codec = kind.codec();
     const isPlain = codec === compressionCodec.none;
-    const builder = this.gather(effect, isPlain ? mostBatchBytes() : batchLimits.inflatedBytes);
+    const builder = this.gather(effect, isPlain ? maxBatchBytes() : batchLimits.inflatedBytes);
     if (builder === null) this.completed(effect.id, errorCode.MESSAGE_TOO_LARGE, -1);
     else if (isPlain) this.append(effect, builder.build(checksum));
     else {
@@ -229,8 +229,8 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
 
   private append({ id, producer }: AppendEffect<Rec>, batch: Uint8Array): void {
     if (this.isOver) return;
-    const { row, topicGeneration, replicas, mostBatchBytes } = this.options;
-    if (batch.length > mostBatchBytes()) this.completed(id, errorCode.MESSAGE_TOO_LARGE, -1);
+    const { row, topicGeneration, replicas, maxBatchBytes } = this.options;
+    if (batch.length > maxBatchBytes()) this.completed(id, errorCode.MESSAGE_TOO_LARGE, -1);
     else {
       const append = new Append(batch, 0, batch.length, -1, this, id);
       append.origin = 'coordinator';
@@ -240,7 +240,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   /** Null if the records take more than `mostBytes`: a few bytes of a request can be a record with a long group id. */
-  private gather({ records, producer }: AppendEffect<Rec>, mostBytes: number): BatchBuilder | null {
+  private gather({ records, producer }: AppendEffect<Rec>, maxBytes: number): BatchBuilder | null {
     const { clock } = this.options;
     const identity =
       producer === undefined
@@ -251,7 +251,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     for (const record of records) {
       const { key, value } = this.options.kind.encode(record);
       builder.append(nowMs, key, value);
-      if (builder.sizeBytes > mostBytes) return null;
+      if (builder.sizeBytes > maxBytes) return null;
     }
     return builder;
   }

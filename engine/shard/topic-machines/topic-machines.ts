@@ -11,7 +11,7 @@ import { lostDirectory } from '../../replica/log-directory.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
-import type { MachineAnswer, MachineKind } from './machine-kind.ts';
+import type { MachineKind, MachineResponse } from './machine-kind.ts';
 import { MachineLoader } from './machine-loader.ts';
 import { MachinePartition } from './machine-partition.ts';
 
@@ -33,7 +33,7 @@ interface Kept<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Rep
 }
 
 /** The partition of an internal topic, as a request names it, and a call to its machine. */
-export interface MachineQuestion<Call> {
+export interface MachineRequest<Call> {
   readonly row: PartitionRow;
   readonly topicGeneration: number;
   readonly call: Call;
@@ -63,11 +63,11 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
 
   /** Answers a call. The function returned gives the call up. */
   ask(
-    { row, topicGeneration, call }: MachineQuestion<Call>,
-    answer: (answer: MachineAnswer<Reply>) => void,
+    { row, topicGeneration, call }: MachineRequest<Call>,
+    respond: (response: MachineResponse<Reply>) => void,
   ): (() => void) | undefined {
     const refuse = (code: number): undefined => {
-      answer({ errorCode: code, reply: null });
+      respond({ errorCode: code, reply: null });
     };
     if (!this.isServed(row, topicGeneration)) {
       this.drop(row);
@@ -76,7 +76,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     const kept = this.kept.get(row) ?? (this.mayTry(row) ? this.load(row, () => {}) : null);
     if (kept === null) return refuse(errorCode.NOT_COORDINATOR);
     if (!kept.partition.isLoaded) return refuse(errorCode.COORDINATOR_LOAD_IN_PROGRESS);
-    return kept.partition.call(call, answer);
+    return kept.partition.call(call, respond);
   }
 
   /** This node leads the partition, perhaps already before. */
@@ -188,7 +188,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
       clock,
       checksum,
       compression,
-      mostBatchBytes: () => config.topicSettings(partitions.topicRow(row)).validation.maxMessageBytes,
+      maxBatchBytes: () => config.topicSettings(partitions.topicRow(row)).validation.maxMessageBytes,
       lost: (lost, error) => {
         if (error !== undefined)
           logger.error({ err: error, row }, `a partition of ${this.kind.subject} failed and is read again`);

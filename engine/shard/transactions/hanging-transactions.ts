@@ -15,7 +15,7 @@ export interface HangingTransactionsOptions {
   /** `transaction.max.timeout.ms`: no coordinator lets a transaction be open for longer. */
   longestMs(): number;
   /** Writes markers into partitions of this shard. */
-  write(items: readonly MarkerItem[], answered: (codes: readonly number[]) => void): void;
+  write(items: readonly MarkerItem[], onResponse: (codes: readonly number[]) => void): void;
 }
 
 /** An open transaction in a partition that this node leads. */

@@ -26,9 +26,9 @@ export class MarkerAppender {
   }
 
   /** Answers one error code for each marker when all are committed or refused. */
-  write(items: readonly MarkerItem[], answer: (codes: readonly number[]) => void): void {
+  write(items: readonly MarkerItem[], respond: (codes: readonly number[]) => void): void {
     const codes: number[] = new Array(items.length).fill(0);
-    const oneDone = countdown(items.length, () => answer(codes));
+    const oneDone = countdown(items.length, () => respond(codes));
     const completed = (index: number, code: number): void => {
       codes[index] = code;
       const { row, producerId, isCommit } = items[index]!;

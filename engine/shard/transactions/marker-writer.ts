@@ -1,7 +1,7 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits } from '../../base/coordinator-limits.ts';
-import type { MarkerItem, MarkerQuestion } from '../../broker/transaction-questions.ts';
+import type { MarkerItem, MarkerRequest } from '../../broker/transaction-questions.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/write-txn-markers-request.js';
@@ -19,7 +19,7 @@ export interface MarkerWriterOptions {
   readonly metadata: SharedMetadata;
   /** Undefined for a node without others. */
   readonly calls: BrokerCalls | undefined;
-  ask(owner: ThreadIndex, question: MarkerQuestion, answered: (codes: readonly number[] | undefined) => void): void;
+  ask(owner: ThreadIndex, request: MarkerRequest, onResponse: (codes: readonly number[] | undefined) => void): void;
 }
 
 /** A marker that a partition does not have yet. */
@@ -38,7 +38,7 @@ interface End {
 }
 
 /** Markers that travelled to another broker together and are not answered yet. */
-interface Unanswered {
+interface PendingRequest {
   readonly leader: NodeId;
   markers: readonly Missing[];
   /** Their partitions have other leaders by now, which get them too. */
@@ -61,7 +61,7 @@ export class MarkerWriter {
   private readonly options: MarkerWriterOptions;
   private toSend: Missing[] = [];
   private toRetry: Missing[] = [];
-  private readonly unanswered = new Set<Unanswered>();
+  private readonly pending = new Set<PendingRequest>();
 
   constructor(options: MarkerWriterOptions) {
     this.options = options;
@@ -85,7 +85,7 @@ export class MarkerWriter {
    * that has a higher epoch. So a client that keeps its epoch gets no next transaction until the request is over.
    */
   leadersChanged(): void {
-    for (const request of this.unanswered) {
+    for (const request of this.pending) {
       const stays = (missing: Missing): boolean => {
         const leader = this.leaderOf(missing);
         return leader === request.leader || (leader !== null && leader < 0);
@@ -121,10 +121,10 @@ export class MarkerWriter {
       else elsewhere.push({ missing, leader });
     }
     for (const [owner, markers] of Map.groupBy(here, (marker) => marker.owner)) {
-      const question: MarkerQuestion = { kind: 'markers', items: markers.map(({ item }) => item) };
-      this.options.ask(owner, question, (codes) => {
+      const request: MarkerRequest = { kind: 'markers', items: markers.map(({ item }) => item) };
+      this.options.ask(owner, request, (codes) => {
         for (const [index, { missing }] of markers.entries()) {
-          this.answered(missing, codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
+          this.onResponse(missing, codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
         }
       });
     }
@@ -183,23 +183,23 @@ export class MarkerWriter {
         ),
       })),
     };
-    const unanswered: Unanswered = { leader, markers, overtaken: [] };
-    this.unanswered.add(unanswered);
-    const answered = (response: WriteTxnMarkersResponse | null): void => {
-      this.unanswered.delete(unanswered);
-      for (const missing of unanswered.overtaken) this.written(missing);
+    const pending: PendingRequest = { leader, markers, overtaken: [] };
+    this.pending.add(pending);
+    const onResponse = (response: WriteTxnMarkersResponse | null): void => {
+      this.pending.delete(pending);
+      for (const missing of pending.overtaken) this.written(missing);
       const codes = codesOf(response);
-      for (const missing of unanswered.markers) {
+      for (const missing of pending.markers) {
         const { end, topic, partition } = missing;
         const code = codes.get(`${end.markers.producerId} ${partition} ${topic}`) ?? errorCode.REQUEST_TIMED_OUT;
-        this.answered(missing, code);
+        this.onResponse(missing, code);
       }
     };
-    if (calls === undefined) answered(null);
-    else calls.call(leader, codecs, request, answered);
+    if (calls === undefined) onResponse(null);
+    else calls.call(leader, codecs, request, onResponse);
   }
 
-  private answered(missing: Missing, code: number): void {
+  private onResponse(missing: Missing, code: number): void {
     if (code === 0 || code === errorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT) this.written(missing);
     // The transaction stays as it is recorded. The coordinator of today has told the partitions already.
     else if (!isOutdated.has(code)) this.retry(missing);

@@ -1,11 +1,11 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { MarkerQuestion, TransactionQuestion } from '../../broker/transaction-questions.ts';
+import type { MarkerRequest, TransactionRequest } from '../../broker/transaction-questions.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
-import type { Questions } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
 import type { ShardResponse } from '../partitions/shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { TopicMachinesOptions } from '../topic-machines/topic-machines.ts';
@@ -22,9 +22,9 @@ export interface ShardTransactionsOptions {
   readonly metadata: SharedMetadata;
   /** The listener by which brokers talk to each other. */
   readonly listener: string;
-  readonly logIn: RpcLogIn;
+  readonly authentication: RpcAuthentication;
   readonly groups: GroupMachines;
-  readonly questions: () => Questions;
+  readonly requests: () => ShardRequests;
   cluster(): ClusterView;
 }
 
@@ -38,19 +38,19 @@ export class ShardTransactions {
   private readonly hanging: HangingTransactions;
 
   constructor(options: ShardTransactionsOptions) {
-    const { machines, start, environment, metadata, listener, logIn, groups, questions, cluster } = options;
+    const { machines, start, environment, metadata, listener, authentication, groups, requests, cluster } = options;
     const { clock, defer, checksum, connect, sharedMs, softwareVersion = 'unknown' } = environment;
     const { nodeId } = start;
     this.calls =
       connect === undefined
         ? undefined
-        : new BrokerCalls({ nodeId, softwareVersion, clock, connect, logIn, listener, cluster });
+        : new BrokerCalls({ nodeId, softwareVersion, clock, connect, authentication, listener, cluster });
     const ask = (
       owner: ThreadIndex,
-      question: MarkerQuestion,
-      answered: (codes: readonly number[] | undefined) => void,
+      request: MarkerRequest,
+      onResponse: (codes: readonly number[] | undefined) => void,
     ): void => {
-      questions().ask(owner, question, answered);
+      requests().ask(owner, request, onResponse);
     };
     this.markers = new MarkerWriter({ nodeId, clock, defer, metadata, calls: this.calls, ask });
     this.machines = createTransactionMachines({ ...machines, markers: this.markers, cluster });
@@ -69,21 +69,21 @@ export class ShardTransactions {
         nodeId,
         metadata,
         calls: this.calls,
-        ask: (owner, question, answered) => {
-          questions().ask(owner, question, answered);
+        ask: (owner, request, onResponse) => {
+          requests().ask(owner, request, onResponse);
         },
       }),
       longestMs: () => machines.config.number('transaction.max.timeout.ms'),
-      write: (items, answered) => this.appender.write(items, answered),
+      write: (items, onResponse) => this.appender.write(items, onResponse),
     });
   }
 
-  answer(
-    question: TransactionQuestion | MarkerQuestion,
-    answer: (answer: ShardResponse<TransactionQuestion | MarkerQuestion>) => void,
+  respond(
+    request: TransactionRequest | MarkerRequest,
+    respond: (response: ShardResponse<TransactionRequest | MarkerRequest>) => void,
   ): (() => void) | undefined {
-    if (question.kind === 'transactions') return this.machines.ask(question, answer);
-    this.appender.write(question.items, answer);
+    if (request.kind === 'transactions') return this.machines.ask(request, respond);
+    this.appender.write(request.items, respond);
     return undefined;
   }
 

@@ -1,8 +1,8 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
 import {
-  type TransactionAnswer,
-  type TransactionQuestion,
+  type TransactionRequest,
+  type TransactionResponse,
   transactionTopic,
 } from '../../broker/transaction-questions.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
@@ -29,8 +29,8 @@ export interface TransactionSearchOptions {
   readonly calls: BrokerCalls | undefined;
   ask(
     owner: ThreadIndex,
-    question: TransactionQuestion,
-    answered: (answer: TransactionAnswer | undefined) => void,
+    request: TransactionRequest,
+    onResponse: (response: TransactionResponse | undefined) => void,
   ): void;
 }
 
@@ -63,16 +63,16 @@ export class TransactionSearch {
   }
 
   /** `answered` gets null if a coordinator did not answer, or changed during the search. */
-  search(producerIds: readonly bigint[], answered: (found: CoordinatedPartitions | null) => void): void {
+  search(producerIds: readonly bigint[], onResponse: (found: CoordinatedPartitions | null) => void): void {
     const coordinators = this.coordinators();
     const found = new Map<bigint, Set<string>>();
     let isWhole = true;
     const oneDone = countdown(1, () => {
       const isSame = JSON.stringify(coordinators) === JSON.stringify(this.coordinators());
-      answered(isWhole && isSame ? found : null);
+      onResponse(isWhole && isSame ? found : null);
     });
-    const one: Done = (isAnswered) => {
-      isWhole &&= isAnswered;
+    const one: Done = (hasResponse) => {
+      isWhole &&= hasResponse;
       oneDone();
     };
     for (const [leader, own] of Map.groupBy(coordinators, (each) => each.leader)) {
@@ -114,12 +114,12 @@ export class TransactionSearch {
     const owner = metadata.placement.shardOf(topics.nameHashOf(topicRow), partition);
     const of = { kind: 'transactions', row, topicGeneration: topics.generationOf(topicRow) } as const;
     const list = { api: 'listTransactions', states: [], producerIds, longerThanMs: -1 } as const;
-    ask(owner, { ...of, call: list }, (answer) => {
-      if (answer?.errorCode !== 0) {
+    ask(owner, { ...of, call: list }, (response) => {
+      if (response?.errorCode !== 0) {
         done(false);
         return;
       }
-      const listed = answer.reply as Listed;
+      const listed = response.reply as Listed;
       const describe = { api: 'describeTransactions', transactionalIds: idsOf(listed) } as const;
       if (listed.length === 0) done(true);
       else {
@@ -142,10 +142,10 @@ export class TransactionSearch {
       return;
     }
     const request = { stateFilters: [], producerIdFilters: [...producerIdFilters] };
-    calls.call(leader, listCodecs, request, (answer: ListTransactionsResponse | null) => {
-      const listed = answer?.transactionStates ?? [];
-      if (answer?.errorCode !== 0 || listed.length === 0) {
-        done(answer?.errorCode === 0);
+    calls.call(leader, listCodecs, request, (response: ListTransactionsResponse | null) => {
+      const listed = response?.transactionStates ?? [];
+      if (response?.errorCode !== 0 || listed.length === 0) {
+        done(response?.errorCode === 0);
         return;
       }
       calls.call(leader, describeCodecs, { transactionalIds: idsOf(listed) }, (described) =>

@@ -4,7 +4,7 @@ import { repeat } from '../../base/repeat.ts';
 import type { Slices } from '../../base/slices.ts';
 import { type GroupPosition, type GroupPositions, type LagReport, lagAt } from '../../metrics/lag.ts';
 import { positionsPerRequest, type ReadPosition, type Unread } from '../../protocol/unread-times.ts';
-import type { UnreadAnswer } from './local-unread.ts';
+import type { UnreadResponse } from './local-unread.ts';
 
 /** A group whose positions are read only if there is room for them. */
 export interface WatchedGroup extends Omit<GroupPositions, 'partitions'> {
@@ -15,11 +15,15 @@ export interface WatchedGroup extends Omit<GroupPositions, 'partitions'> {
 export interface LagFinderOptions {
   readonly clock: Clock;
   readonly slices: Slices;
-  readonly mostPositions: number;
+  readonly maxPositions: number;
   groups(): Iterable<WatchedGroup>;
   /** Negative: the partition has no leader, or does not exist. */
   leaderOf(position: ReadPosition): NodeId;
-  ask(leader: NodeId, positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void;
+  ask(
+    leader: NodeId,
+    positions: readonly ReadPosition[],
+    onResponse: (responses: readonly UnreadResponse[]) => void,
+  ): void;
 }
 
 /** Leaders that have not answered by then are left out. */
@@ -56,7 +60,7 @@ export class LagFinder {
   private *gather(): Generator<void, Gathered> {
     const groups: GroupPositions[] = [];
     const byLeader = new Map<NodeId, GroupPosition[]>();
-    let room = this.options.mostPositions;
+    let room = this.options.maxPositions;
     let leftOut = 0;
     for (const { count, positions, ...group } of this.options.groups()) {
       if (Math.max(1, count) > room || group.group.length > longestGroupId) leftOut += count;
@@ -91,9 +95,10 @@ export class LagFinder {
       repeat((again) => {
         const some = positions.slice(from, from + positionsPerRequest);
         from += some.length;
-        ask(leader, some, (answers) => {
+        ask(leader, some, (responses) => {
           if (left === 0) return;
-          for (const [at, answer] of answers.entries()) if (typeof answer !== 'number') found.set(some[at]!, answer);
+          for (const [at, response] of responses.entries())
+            if (typeof response !== 'number') found.set(some[at]!, response);
           if (from < positions.length) again();
           else if (--left === 0) end();
         });

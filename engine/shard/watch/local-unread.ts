@@ -9,8 +9,8 @@ import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
 /** What follows a position, or an error code. */
-export type UnreadAnswer = Unread | number;
-type Answered = (answers: readonly UnreadAnswer[]) => void;
+export type UnreadResponse = Unread | number;
+type ResponseCallback = (responses: readonly UnreadResponse[]) => void;
 
 interface Owner {
   readonly nodeId: NodeId;
@@ -28,11 +28,11 @@ export function askOwnersOf(
   ask: (
     owner: ThreadIndex,
     positions: ReadPosition[],
-    answered: (answers: readonly UnreadAnswer[] | undefined) => void,
+    onResponse: (responses: readonly UnreadResponse[] | undefined) => void,
   ) => void,
-  answered: Answered,
+  onResponse: ResponseCallback,
 ): void {
-  const answers: UnreadAnswer[] = positions.map(() => errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  const responses: UnreadResponse[] = positions.map(() => errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   const byOwner = Map.groupBy(positions.keys(), (index) => {
     const { topic, partition } = positions[index]!;
     const topicRow = topics.findByNameString(topic);
@@ -40,12 +40,12 @@ export function askOwnersOf(
     return isKnown ? placement.shardOf(topics.nameHashOf(topicRow), partition) : -1;
   });
   byOwner.delete(-1);
-  const oneDone = countdown(byOwner.size, () => answered(answers));
+  const oneDone = countdown(byOwner.size, () => onResponse(responses));
   for (const [owner, indexes] of byOwner) {
     const own = indexes.map((index) => positions[index]!);
     ask(owner, own, (given) => {
       for (const [at, index] of indexes.entries()) {
-        answers[index] = given?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
+        responses[index] = given?.[at] ?? errorCode.NOT_LEADER_OR_FOLLOWER;
       }
       oneDone();
     });
@@ -57,9 +57,9 @@ export function findUnread(
   positions: readonly ReadPosition[],
   owner: Owner,
   pace: (next: () => void) => void,
-  answered: Answered,
+  onResponse: ResponseCallback,
 ): void {
-  const answers: UnreadAnswer[] = [];
+  const responses: UnreadResponse[] = [];
   let next = 0;
   let lanes = readsAtOnce;
   for (let lane = 0; lane < readsAtOnce; lane++) {
@@ -67,11 +67,11 @@ export function findUnread(
       const index = next++;
       const position = positions[index];
       if (position === undefined) {
-        if (--lanes === 0) answered(answers);
+        if (--lanes === 0) onResponse(responses);
         return;
       }
-      unreadAt(position, owner, (answer) => {
-        answers[index] = answer;
+      unreadAt(position, owner, (response) => {
+        responses[index] = response;
         pace(again);
       });
     });
@@ -81,7 +81,7 @@ export function findUnread(
 function unreadAt(
   { topic, partition: index, offset }: ReadPosition,
   { nodeId, metadata, replicas }: Owner,
-  done: (answer: UnreadAnswer) => void,
+  done: (response: UnreadResponse) => void,
 ): void {
   const { topics, partitions, runtime } = metadata;
   const topicRow = topics.findByNameString(topic);
@@ -102,7 +102,7 @@ function isAtEnd(runtime: PartitionRuntime, row: PartitionRow, offset: number): 
   return isKnown && runtime.highWatermark(row) === offset && runtime.logEndOffset(row) === offset;
 }
 
-function unreadIn(partition: Partition, offset: number, done: (answer: UnreadAnswer) => void): void {
+function unreadIn(partition: Partition, offset: number, done: (response: UnreadResponse) => void): void {
   const refused = partition.readError(-1);
   if (refused !== 0 || partition.isEndUncertain) {
     done(refused || errorCode.OFFSET_NOT_AVAILABLE);

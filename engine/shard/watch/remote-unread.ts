@@ -8,7 +8,7 @@ import { encodeListOffsetsRequest, type ListOffsetsRequest } from '../../protoco
 import { decodeListOffsetsResponse, type ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import { type ReadPosition, unreadTime } from '../../protocol/unread-times.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
-import type { UnreadAnswer } from './local-unread.ts';
+import type { UnreadResponse } from './local-unread.ts';
 
 /** Version 6 is the first with tagged fields. */
 const codecs: CallCodecs<ListOffsetsRequest, ListOffsetsResponse> = {
@@ -24,7 +24,7 @@ export function askLeader(
   calls: Pick<BrokerCalls, 'call'>,
   node: NodeId,
   positions: readonly ReadPosition[],
-  answered: (answers: readonly UnreadAnswer[]) => void,
+  onResponse: (responses: readonly UnreadResponse[]) => void,
 ): void {
   const byTopic = Map.groupBy(positions.keys(), (index) => positions[index]!.topic);
   const asked = new Map(
@@ -39,17 +39,17 @@ export function askLeader(
     })),
   }));
   calls.call(node, codecs, { replicaId: readerId.consumer, topics }, (response) => {
-    const answers: UnreadAnswer[] = positions.map(() => errorCode.NETWORK_EXCEPTION);
+    const responses: UnreadResponse[] = positions.map(() => errorCode.NETWORK_EXCEPTION);
     for (const { name, partitions } of response?.topics ?? []) {
       for (const { partitionIndex, errorCode: code, offset, unreadTimestamps } of partitions) {
         for (const [at, index] of (asked.get(name)?.get(partitionIndex) ?? []).entries()) {
-          answers[index] = code || {
+          responses[index] = code || {
             endOffset: Number(offset),
             timestampMs: Number(unreadTimestamps?.[at] ?? unreadTime.unknown),
           };
         }
       }
     }
-    answered(answers);
+    onResponse(responses);
   });
 }

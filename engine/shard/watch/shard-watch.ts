@@ -13,18 +13,18 @@ import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-rep
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { RpcLogIn } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
-import type { Questions } from '../partitions/questions.ts';
-import type { ShardResponse, WatchQuestion } from '../partitions/shard-requests.ts';
+import type { ShardRequests } from '../partitions/questions.ts';
+import type { ShardResponse, WatchRequest } from '../partitions/shard-requests.ts';
 import type { ShardTier } from '../remote/shard-tier.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { ShardShareState } from '../share-state/shard-share-state.ts';
 import { LagFinder } from './lag-finder.ts';
-import { askOwnersOf, findUnread, type UnreadAnswer } from './local-unread.ts';
+import { askOwnersOf, findUnread, type UnreadResponse } from './local-unread.ts';
 import { askLeader } from './remote-unread.ts';
 import { watchedGroups } from './watched-groups.ts';
 
@@ -32,13 +32,13 @@ import { watchedGroups } from './watched-groups.ts';
 export interface WatchedShard {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
-  readonly replication: { readonly logIn: RpcLogIn };
+  readonly replication: { readonly authentication: RpcAuthentication };
   readonly groups: GroupMachines;
   readonly shareState: ShardShareState;
   readonly resourceConfigs: ResourceConfigTable;
   readonly metadata: SharedMetadata;
   readonly slices: Slices;
-  readonly questions: Questions;
+  readonly requests: ShardRequests;
   readonly tier: ShardTier | undefined;
 }
 
@@ -73,48 +73,48 @@ export class ShardWatch implements WatchServices {
     this.environment = environment;
     const { clock, connect, softwareVersion = 'unknown' } = environment;
     const listener = shard.config.fixed.interBrokerListenerName;
-    const { logIn } = shard.replication;
-    const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, logIn, listener, cluster };
+    const { authentication } = shard.replication;
+    const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, authentication, listener, cluster };
     this.calls = connect && new BrokerCalls({ ...peers, connect });
     this.lag = this.createLagFinder();
     this.telemetry = this.createTelemetry();
   }
 
-  load(withGroups: boolean, answered: (load: BrokerLoad) => void): void {
+  load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void {
     const { placement } = this.shard.metadata;
     const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
-    const oneDone = countdown(shards.length, () => answered({ shards, handoffs: placement.handoffs }));
+    const oneDone = countdown(shards.length, () => onResponse({ shards, handoffs: placement.handoffs }));
     for (const shard of shards.keys()) {
-      this.shard.questions.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
+      this.shard.requests.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
         shards[shard] = load ?? null;
         oneDone();
       });
     }
   }
 
-  tierStatus(answered: (answer: TierStatusResponse | null) => void): void {
-    if (this.shard.tier === undefined) answered(null);
-    else this.shard.tier.status(answered);
+  tierStatus(onResponse: (response: TierStatusResponse | null) => void): void {
+    if (this.shard.tier === undefined) onResponse(null);
+    else this.shard.tier.status(onResponse);
   }
 
-  unreadHere(positions: readonly ReadPosition[], answered: (answers: readonly UnreadAnswer[]) => void): void {
-    const { metadata, questions } = this.shard;
+  unreadHere(positions: readonly ReadPosition[], onResponse: (responses: readonly UnreadResponse[]) => void): void {
+    const { metadata, requests } = this.shard;
     askOwnersOf(
       positions,
       metadata,
-      (owner, own, done) => questions.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done),
-      answered,
+      (owner, own, done) => requests.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done),
+      onResponse,
     );
   }
 
-  answer(question: WatchQuestion, answer: (answer: ShardResponse<WatchQuestion>) => void): undefined {
+  respond(request: WatchRequest, respond: (response: ShardResponse<WatchRequest>) => void): undefined {
     const { start } = this;
     const { metadata, slices } = this.shard;
     const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
-    if (question.about === 'unread') findUnread(question.positions, owner, slices.walk(), answer);
-    else if (question.withGroups)
-      this.lag.find(({ groups }) => slices.run(this.ownLoad(wholeGroups(groups).map(totalsOf)), answer));
-    else slices.run(this.ownLoad([]), answer);
+    if (request.about === 'unread') findUnread(request.positions, owner, slices.walk(), respond);
+    else if (request.withGroups)
+      this.lag.find(({ groups }) => slices.run(this.ownLoad(wholeGroups(groups).map(totalsOf)), respond));
+    else slices.run(this.ownLoad([]), respond);
   }
 
   close(): void {
@@ -155,7 +155,7 @@ export class ShardWatch implements WatchServices {
     return new LagFinder({
       clock: environment.clock,
       slices,
-      mostPositions: Math.min(
+      maxPositions: Math.min(
         this.shard.config.number('millrace.metrics.lag.offsets.max'),
         positionsOfNode / this.shard.metadata.placement.homeShards,
       ),
@@ -165,9 +165,9 @@ export class ShardWatch implements WatchServices {
         const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
         return row < 0 ? -1 : partitions.leader(row);
       },
-      ask: (leader, positions, answered) => {
-        if (leader === start.nodeId || this.calls === undefined) this.unreadHere(positions, answered);
-        else askLeader(this.calls, leader, positions, answered);
+      ask: (leader, positions, onResponse) => {
+        if (leader === start.nodeId || this.calls === undefined) this.unreadHere(positions, onResponse);
+        else askLeader(this.calls, leader, positions, onResponse);
       },
     });
   }
@@ -182,7 +182,7 @@ export class ShardWatch implements WatchServices {
       checksum,
       compression,
       pushed,
-      mostBytes: config.number('telemetry.max.bytes'),
+      maxBytes: config.number('telemetry.max.bytes'),
       bytesPerSecond: pushedBytesPerSecond / this.shard.metadata.placement.homeShards,
       subscriptions: () => resourceConfigs.ofType(configResourceType.clientMetrics).values(),
     });

@@ -16,15 +16,15 @@ import { filledText } from '../shapes.ts';
 import { commitTimes, type Passing, passingName } from './commit-times.ts';
 import { mentionIn } from './mentions.ts';
 
-const mostFound = 100;
+const maxFound = 100;
 /** A reader has a place in each. */
-const mostPartitions = 5000;
+const maxPartitions = 5000;
 /** Producers set the time of a record, brokers that of a commit. */
 const clockErrorMs = 60_000;
 /** Ids and keys are short, and each record is searched for the whole text. */
 const longestText = 500;
 
-const question = object({
+const request = object({
   /** A key, or an id anywhere in the record. */
   text: filledText,
   /** All but internal ones if there are none. */
@@ -38,7 +38,7 @@ type Found = DescribedRecord & { readonly place: string };
 /** Finds what happened to an order, a user or a request: its records in several topics, and the groups that read them. */
 export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices): Route[] {
   return [
-    withBody(question, {
+    withBody(request, {
       method: 'POST',
       path: '/console/api/follow',
       onlyReads: true,
@@ -55,7 +55,7 @@ export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices
           const described = await describedRecord(payloads, record, true);
           const place = mentionIn(described, asked.text);
           if (place !== null) found.push({ ...described, place });
-          return found.length < mostFound;
+          return found.length < maxFound;
         });
         found.sort((a, b) => a.timestamp - b.timestamp);
         const { count, isWhole, next } = scanned;
@@ -83,10 +83,10 @@ interface Searched {
 async function stretchesOf(
   client: Client,
   places: readonly TopicPartition[],
-  { from, next }: ValueOf<typeof question>,
+  { from, next }: ValueOf<typeof request>,
 ): Promise<Searched> {
-  if (places.length > mostPartitions)
-    throw new HttpError(422, `these topics have more than ${mostPartitions} partitions: choose fewer topics`);
+  if (places.length > maxPartitions)
+    throw new HttpError(422, `these topics have more than ${maxPartitions} partitions: choose fewer topics`);
   const denied = new Set(await unreadableTopics(client, places));
   const readable = places.filter(({ topic }) => !denied.has(topic));
   const ranges = await rangesOf(client, readable);

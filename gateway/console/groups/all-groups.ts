@@ -83,21 +83,21 @@ const membersOf = {
   streams: taskReaders,
 };
 
-async function inParts<Answer>(
+async function inParts<Response>(
   groups: readonly ListedGroup[],
-  ask: (ids: string[]) => Promise<readonly (readonly [string, Answer])[]>,
-): Promise<Map<string, Answer>> {
-  const answers = new Map<string, Answer>();
+  ask: (ids: string[]) => Promise<readonly (readonly [string, Response])[]>,
+): Promise<Map<string, Response>> {
+  const responses = new Map<string, Response>();
   for (let start = 0; start < groups.length; start += groupsAtOnce) {
     const ids = groups.slice(start, start + groupsAtOnce).map(({ groupId }) => groupId);
-    for (const [id, answer] of await ask(ids)) answers.set(id, answer);
+    for (const [id, response] of await ask(ids)) responses.set(id, response);
   }
-  return answers;
+  return responses;
 }
 
 async function classicMembers(client: Client, node: number, groups: string[]) {
-  const answer = await client.call(apiKey.DescribeGroups, { groups }, { node });
-  return answer.groups
+  const response = await client.call(apiKey.DescribeGroups, { groups }, { node });
+  return response.groups
     .filter(({ errorCode }) => errorCode === 0)
     .map(({ groupId, members }) => [groupId, members.map((each) => assignedTo(each.memberAssignment))] as const);
 }

@@ -57,8 +57,8 @@ function routesOf({ path, query, of: nameOf }: Naming, client: ConsoleServices['
       query,
       summary: 'Deletes a group without members, and its offsets',
       handle: async (call) => {
-        const refusal = await deleteGroup(await client(), nameOf(call));
-        if (refusal !== null) throw refusal;
+        const error = await deleteGroup(await client(), nameOf(call));
+        if (error !== null) throw error;
         return new Reply(204, null);
       },
     },

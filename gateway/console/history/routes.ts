@@ -4,10 +4,10 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import type { Route } from '../../http/route.ts';
 import type { ConsoleServices } from '../services.ts';
-import type { TopicCourse } from './topic-history.ts';
+import type { TopicTimeline } from './topic-history.ts';
 
 /** The rebalances of so many groups are looked up. */
-const mostGroups = 20;
+const maxGroups = 20;
 
 /** What happened to a topic in the last hours. */
 export function historyRoutes({ client, history }: ConsoleServices): Route[] {
@@ -24,9 +24,9 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
         const known = history.of(topic);
         const readers = [...(known?.behind.keys() ?? [])].filter((name) => listed.has(name));
         const deniedGroups = await deniedAmong(connected, readers);
-        const course = describedCourse(known, listed.difference(new Set(deniedGroups)));
-        const names = course.groups.slice(0, mostGroups).map(({ name }) => name);
-        return { ...course, deniedGroups, rebalances: await rebalancesIn(connected, names, course.atMs[0] ?? 0) };
+        const scenario = describedScenario(known, listed.difference(new Set(deniedGroups)));
+        const names = scenario.groups.slice(0, maxGroups).map(({ name }) => name);
+        return { ...scenario, deniedGroups, rebalances: await rebalancesIn(connected, names, scenario.atMs[0] ?? 0) };
       },
     },
   ];
@@ -42,7 +42,7 @@ async function deniedAmong(client: Client, groups: string[]): Promise<string[]> 
 
 type Values = readonly (number | null)[];
 
-interface DescribedCourse {
+interface DescribedScenario {
   readonly atMs: readonly number[];
   /** Records per second since the moment before. */
   readonly written: Values;
@@ -60,9 +60,9 @@ interface LeaderChange {
 }
 
 /** `visible`: the groups that the caller may see. */
-export function describedCourse(course: TopicCourse | null, visible: ReadonlySet<string>): DescribedCourse {
-  if (course === null) return { atMs: [], written: [], groups: [], nodes: [], changes: [] };
-  const { atMs, written, behind, leaders } = course;
+export function describedScenario(scenario: TopicTimeline | null, visible: ReadonlySet<string>): DescribedScenario {
+  if (scenario === null) return { atMs: [], written: [], groups: [], nodes: [], changes: [] };
+  const { atMs, written, behind, leaders } = scenario;
   return {
     atMs,
     written: written.map((now, index) => {
@@ -82,8 +82,8 @@ export function describedCourse(course: TopicCourse | null, visible: ReadonlySet
 /** Looks at one partition after the other, because a topic may have thousands. */
 function leadership(
   atMs: readonly number[],
-  leaders: TopicCourse['leaders'],
-): Pick<DescribedCourse, 'nodes' | 'changes'> {
+  leaders: TopicTimeline['leaders'],
+): Pick<DescribedScenario, 'nodes' | 'changes'> {
   const counts = new Map<number, number[]>();
   const changes: LeaderChange[] = [];
   for (const [partition, series] of leaders.entries()) {

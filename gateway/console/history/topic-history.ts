@@ -18,7 +18,7 @@ interface KnownTopic {
 }
 
 /** Lists have a value for each moment of `atMs`. Null: not known, as before the topic was created. */
-export interface TopicCourse {
+export interface TopicTimeline {
   readonly atMs: readonly number[];
   readonly written: readonly (number | null)[];
   readonly behind: ReadonlyMap<string, readonly (number | null)[]>;
@@ -29,12 +29,12 @@ export interface TopicCourse {
 export interface HistoryLimits {
   readonly longestMs: number;
   /** Values in all series together. Each takes 16 bytes. */
-  readonly mostValues: number;
+  readonly maxValues: number;
   /** Lags of further groups are left out. */
-  readonly mostSeries: number;
+  readonly maxSeries: number;
 }
 
-const usualLimits: HistoryLimits = { longestMs: 12 * 3_600_000, mostValues: 2_500_000, mostSeries: 30_000 };
+const usualLimits: HistoryLimits = { longestMs: 12 * 3_600_000, maxValues: 2_500_000, maxSeries: 30_000 };
 /** So long everything stays as fine as it was noted. */
 const recentMs = 30 * 60_000;
 const firstStepMs = 60_000;
@@ -66,7 +66,7 @@ export class TopicHistory {
   }
 
   /** Null for a topic that was not seen yet. */
-  of(topic: string): TopicCourse | null {
+  of(topic: string): TopicTimeline | null {
     const known = this.topics.get(topic);
     if (known === undefined) return null;
     const { moments } = this;
@@ -90,7 +90,7 @@ export class TopicHistory {
     for (const [group, records] of behind) {
       let series = known.behind.get(group);
       if (series === undefined) {
-        if (this.seriesCount >= this.limits.mostSeries) continue;
+        if (this.seriesCount >= this.limits.maxSeries) continue;
         this.seriesCount++;
         series = new Series();
         known.behind.set(group, series);
@@ -100,10 +100,9 @@ export class TopicHistory {
   }
 
   private tidy(atMs: number): void {
-    const { longestMs, mostValues } = this.limits;
+    const { longestMs, maxValues } = this.limits;
     this.untidied = 0;
-    while (this.thin(atMs) > mostValues && this.stepMs < longestMs)
-      this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);
+    while (this.thin(atMs) > maxValues && this.stepMs < longestMs) this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { type DescribedTopic, describeAllTopics } from '../../../client/describe-topics.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { ConnectSettings } from '../../../client/settings.ts';
 import { allGroups, type KnownGroup } from '../groups/all-groups.ts';
 import { progressOf } from '../groups/progress.ts';
@@ -9,7 +9,7 @@ import type { Range } from '../ranges.ts';
 import type { TopicHistory, TopicState } from './topic-history.ts';
 
 /** The topics with the first names are looked at, until they have so many partitions. */
-const mostPartitions = 10_000;
+const maxPartitions = 10_000;
 /** So that a broker answers others in between. */
 const partitionsAtOnce = 1000;
 /** After a look that takes long, the pause is so many times as long, but at most so many usual pauses. */
@@ -131,7 +131,7 @@ export class TopicSampler implements AsyncDisposable {
 }
 
 function isOfCluster(error: unknown): boolean {
-  return error instanceof KafkaError || error instanceof NoAnswer;
+  return error instanceof KafkaError || error instanceof NoResponse;
 }
 
 async function firstTopics(client: Client): Promise<DescribedTopic[]> {
@@ -139,7 +139,7 @@ async function firstTopics(client: Client): Promise<DescribedTopic[]> {
   let count = 0;
   for await (const topic of describeAllTopics(client)) {
     count += topic.partitions.length;
-    if (count > mostPartitions) break;
+    if (count > maxPartitions) break;
     if (!topic.isInternal) topics.push(topic);
   }
   return topics;

@@ -21,10 +21,10 @@ export function checkDefaults(schema: AvroSchema, seen = new Set<AvroRecord>(), 
 }
 
 /** A default may contain others, and each may be tried with each type of a union. */
-const mostSteps = 1_000_000;
+const maxSteps = 1_000_000;
 
 function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boolean {
-  if (++spent.steps > mostSteps) throw new InvalidSchema('too many defaults within each other');
+  if (++spent.steps > maxSteps) throw new InvalidSchema('too many defaults within each other');
   switch (schema.kind) {
     case 'null':
       return value === null;

@@ -21,11 +21,11 @@ export function decodeAvro(schema: AvroSchema, bytes: Uint8Array): unknown {
 }
 
 /** A record may contain itself, so a value could be nested deeper than the stack allows. */
-const mostLevels = 500;
+const maxLevels = 500;
 /** Empty values take no bytes, so a few bytes could claim any number of them. */
-const mostEmptyItems = 100_000;
+const maxEmptyItems = 100_000;
 /** A default may contain others, and each may be tried with each type of a union. */
-const mostAttempts = 100_000;
+const maxAttempts = 100_000;
 
 function invalid(reason: string): HttpError {
   return new HttpError(42203, `Conversion of JSON to Avro failed: ${reason}`);
@@ -82,7 +82,7 @@ class Writer {
       const at = `${path}/${field.name}`;
       if (Object.hasOwn(fields, field.name)) this.write(field.type, fields[field.name], at);
       else if (field.default === undefined) throw invalid(`${at} is missing`);
-      else if (this.#attempts !== undefined && ++this.#attempts.steps > mostAttempts)
+      else if (this.#attempts !== undefined && ++this.#attempts.steps > maxAttempts)
         throw invalid(`${at} has too many defaults within each other`);
       else this.#fallback(field.type, withPlainNumbers(field.default.value), at);
     }
@@ -100,7 +100,7 @@ class Writer {
       try {
         attempt.write(branch, value, path);
       } catch (error) {
-        if (!(error instanceof HttpError) || attempts.steps > mostAttempts) throw error;
+        if (!(error instanceof HttpError) || attempts.steps > maxAttempts) throw error;
         continue;
       }
       this.#long(BigInt(index));
@@ -166,7 +166,7 @@ class Reader {
   }
 
   read(schema: AvroSchema, level: number): unknown {
-    if (level > mostLevels) throw invalid(`more than ${mostLevels} levels`);
+    if (level > maxLevels) throw invalid(`more than ${maxLevels} levels`);
     switch (schema.kind) {
       case 'null':
         return null;
@@ -221,7 +221,7 @@ class Reader {
       for (let index = 0n; index < items; index++) {
         const before = this.at;
         read();
-        if (this.at === before && ++this.#emptyItems > mostEmptyItems) throw invalid('too many empty values');
+        if (this.at === before && ++this.#emptyItems > maxEmptyItems) throw invalid('too many empty values');
       }
     }
   }

@@ -20,7 +20,7 @@ import {
 } from './schema.ts';
 
 /** Schemas with more levels are refused, because code that works on schemas calls itself for each level. */
-const mostLevels = 200;
+const maxLevels = 200;
 
 const namePattern = /^[A-Za-z_][A-Za-z0-9_]*$/;
 const isPrimitive: ReadonlySet<unknown> = new Set(primitives);
@@ -52,7 +52,7 @@ class SchemaReader {
   }
 
   read(node: unknown, namespace: string, level: number): AvroSchema {
-    if (level > mostLevels) throw new InvalidSchema(`the schema has more than ${mostLevels} levels`);
+    if (level > maxLevels) throw new InvalidSchema(`the schema has more than ${maxLevels} levels`);
     if (typeof node === 'string') return this.named(node, namespace, level);
     if (Array.isArray(node)) return this.union(node, namespace, level);
     if (!isObject(node)) throw new InvalidSchema(`no schema: ${quoted(node)}`);

@@ -33,7 +33,7 @@ type Reasons = Incompatibility[] | null;
  * and may be used many times.
  */
 class Comparison {
-  readonly #answers = new Map<AvroRecord, Map<AvroRecord, boolean>>();
+  readonly #responses = new Map<AvroRecord, Map<AvroRecord, boolean>>();
   readonly #told = new Set<AvroRecord>();
   readonly #steps: Steps;
 
@@ -84,12 +84,12 @@ class Comparison {
   #records(reader: AvroRecord, writer: AvroRecord, path: string, into: Reasons): boolean {
     // In unions, most pairs end here.
     if (into === null && !isSameName(reader, writer, path, null)) return false;
-    const answers = this.#answers.get(reader) ?? new Map<AvroRecord, boolean>();
-    this.#answers.set(reader, answers);
-    const known = answers.get(writer);
+    const responses = this.#responses.get(reader) ?? new Map<AvroRecord, boolean>();
+    this.#responses.set(reader, responses);
+    const known = responses.get(writer);
     if (known !== undefined && (into === null || this.#told.has(reader))) return known;
     // If the same pair occurs again inside itself, it counts as readable.
-    answers.set(writer, true);
+    responses.set(writer, true);
     if (into !== null) this.#told.add(reader);
     this.#steps.take(writer.fields.length);
     const written = new Map(writer.fields.map((field) => [field.name, field]));
@@ -102,7 +102,7 @@ class Comparison {
       const reason = `(field ${field.name}) has no default, and the old schema lacks it`;
       return wrong('READER_FIELD_MISSING_DEFAULT_VALUE', at, reason, into);
     });
-    answers.set(writer, isSame && fieldsAreRead);
+    responses.set(writer, isSame && fieldsAreRead);
     return isSame && fieldsAreRead;
   }
 }

@@ -29,7 +29,7 @@ function limit<Value>(
   return { keyword, change };
 }
 
-function most(keyword: string, name: string): Limit {
+function max(keyword: string, name: string): Limit {
   return limit(
     keyword,
     [`${name}_DECREASED`, `${name}_ADDED`],
@@ -38,7 +38,7 @@ function most(keyword: string, name: string): Limit {
   );
 }
 
-function least(keyword: string, name: string): Limit {
+function min(keyword: string, name: string): Limit {
   return limit(
     keyword,
     [`${name}_INCREASED`, `${name}_ADDED`],
@@ -52,23 +52,23 @@ const isTrue = (value: unknown): value is true => value === true;
 
 const limits: Readonly<Record<'string' | 'number' | 'object' | 'array', readonly Limit[]>> = {
   string: [
-    most('maxLength', 'MAX_LENGTH'),
-    least('minLength', 'MIN_LENGTH'),
+    max('maxLength', 'MAX_LENGTH'),
+    min('minLength', 'MIN_LENGTH'),
     limit('pattern', ['PATTERN_CHANGED', 'PATTERN_ADDED'], isText, (now, then) => now === then),
   ],
   number: [
-    most('maximum', 'MAXIMUM'),
-    least('minimum', 'MINIMUM'),
-    most('exclusiveMaximum', 'EXCLUSIVE_MAXIMUM'),
-    least('exclusiveMinimum', 'EXCLUSIVE_MINIMUM'),
+    max('maximum', 'MAXIMUM'),
+    min('minimum', 'MINIMUM'),
+    max('exclusiveMaximum', 'EXCLUSIVE_MAXIMUM'),
+    min('exclusiveMinimum', 'EXCLUSIVE_MINIMUM'),
     limit('multipleOf', ['MULTIPLE_OF_CHANGED', 'MULTIPLE_OF_ADDED'], isNumber, (now, then) => isMultiple(then, now)),
   ],
-  object: [most('maxProperties', 'MAX_PROPERTIES'), least('minProperties', 'MIN_PROPERTIES')],
+  object: [max('maxProperties', 'MAX_PROPERTIES'), min('minProperties', 'MIN_PROPERTIES')],
   array: [
-    most('maxItems', 'MAX_ITEMS'),
-    least('minItems', 'MIN_ITEMS'),
-    most('maxContains', 'MAX_CONTAINS'),
-    least('minContains', 'MIN_CONTAINS'),
+    max('maxItems', 'MAX_ITEMS'),
+    min('minItems', 'MIN_ITEMS'),
+    max('maxContains', 'MAX_CONTAINS'),
+    min('minContains', 'MIN_CONTAINS'),
     limit('uniqueItems', ['UNIQUE_ITEMS_ADDED', 'UNIQUE_ITEMS_ADDED'], isTrue, () => true),
   ],
 };

@@ -35,7 +35,7 @@ export function isMultiple(value: JsonNumber, unit: JsonNumber): boolean {
   if (whole.sign === 0) return true;
   // The last digit is not zero, so a value with more places than the unit cannot be a multiple.
   const places = whole.exponent - part.exponent;
-  if (places < 0 || Math.max(whole.digits.length, part.digits.length) > mostDigits) return false;
+  if (places < 0 || Math.max(whole.digits.length, part.digits.length) > maxDigits) return false;
   const divisor = BigInt(part.digits);
   return (BigInt(whole.digits) * powerOfTen(places, divisor)) % divisor === 0n;
 }
@@ -57,9 +57,9 @@ interface Decimal {
 }
 
 /** Longer numbers have no multiples. Jackson, which most Java programs use, does not even read them. */
-const mostDigits = 1000;
+const maxDigits = 1000;
 /** Exponents beyond this are cut, which changes no comparison with a number that has fewer digits. */
-const mostExponent = 1e15;
+const maxExponent = 1e15;
 
 function decimalOf(value: JsonNumber): Decimal {
   const [number = '', power = '0'] = String(value).split(/[eE]/);
@@ -70,7 +70,7 @@ function decimalOf(value: JsonNumber): Decimal {
   while (start < end && all[start] === '0') start++;
   while (end > start && all[end - 1] === '0') end--;
   if (start === end) return { sign: 0, digits: '', exponent: 0 };
-  const exponent = Math.max(-mostExponent, Math.min(mostExponent, Number(power)));
+  const exponent = Math.max(-maxExponent, Math.min(maxExponent, Number(power)));
   return {
     sign: number.startsWith('-') ? -1 : 1,
     digits: all.slice(start, end),

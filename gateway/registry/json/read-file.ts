@@ -2,7 +2,7 @@ import { InvalidSchema, readSchemaJson } from '../schema-format.ts';
 import { isSchema, type JsonSchema } from './node.ts';
 
 /** Schemas with more levels are refused, because code that works on schemas calls itself for each level. */
-const mostLevels = 200;
+const maxLevels = 200;
 
 /** Reads a schema's text. Numbers keep their digits. Throws InvalidSchema. */
 export function readJsonFile(text: string): JsonSchema {
@@ -13,7 +13,7 @@ export function readJsonFile(text: string): JsonSchema {
 }
 
 function checkLevels(value: unknown, level: number): void {
-  if (level > mostLevels) throw new InvalidSchema(`the schema has more than ${mostLevels} levels`);
+  if (level > maxLevels) throw new InvalidSchema(`the schema has more than ${maxLevels} levels`);
   if (typeof value !== 'object' || value === null) return;
   for (const each of Object.values(value)) checkLevels(each, level + 1);
 }

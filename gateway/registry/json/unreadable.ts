@@ -10,7 +10,7 @@ import { printOf } from './print.ts';
 import type { CombinedPart, Shape } from './shape.ts';
 
 /** More reasons would not help to correct a schema, and there may be very many. */
-const mostReasons = 20;
+const maxReasons = 20;
 const stepsOfPair = 4;
 /** Those of a listed value that another schema checks. */
 const stepsOfValue = 5;
@@ -99,7 +99,7 @@ class Comparison implements Comparing {
     if (known !== undefined) return known;
     this.steps.take(stepsOfPair);
     this.known.set(now, then, 'being compared');
-    const reasons = this.kinds(now, then, path).slice(0, mostReasons);
+    const reasons = this.kinds(now, then, path).slice(0, maxReasons);
     this.known.set(now, then, reasons);
     return reasons;
   }

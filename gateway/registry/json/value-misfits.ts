@@ -52,16 +52,16 @@ export class TimedValueCheck {
       this.check ??= valueCheck(this.schema, this.dependencies);
       return this.check(value);
     };
-    const refusal = (reason: string) => new HttpError(42203, `Validation against the JSON Schema failed: ${reason}`);
+    const errorOf = (reason: string) => new HttpError(42203, `Validation against the JSON Schema failed: ${reason}`);
     try {
       const misfit = this.isPlain && this.schema.length * length <= maxUntimedWork ? work() : withTimeLimit(work);
-      if (misfit !== null) throw refusal(misfit);
+      if (misfit !== null) throw errorOf(misfit);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
-        throw refusal(`it takes more than ${maxCheckMs} ms`);
+        throw errorOf(`it takes more than ${maxCheckMs} ms`);
       // A schema that contains itself without end overflows the stack.
       const isOfSchema = error instanceof InvalidSchema || error instanceof PatternError || error instanceof RangeError;
-      throw isOfSchema ? refusal(error.message) : error;
+      throw isOfSchema ? errorOf(error.message) : error;
     }
   }
 }

@@ -14,7 +14,7 @@ import { unreadableByProtobuf } from './unreadable.ts';
 import { withoutExtensions } from './without-extensions.ts';
 import { writeText } from './write-text.ts';
 
-const mostNestedTypes = 100;
+const maxNestedTypes = 100;
 /** The name that Confluent's registry gives to each schema in its compiled form. */
 const ownName = 'default';
 
@@ -105,6 +105,6 @@ class ParsedProtobuf implements ParsedSchema {
 }
 
 function readIndexes(reader: BinaryReader): number[] {
-  const path = Array.from({ length: Math.min(reader.sint32(), mostNestedTypes) }, () => reader.sint32());
+  const path = Array.from({ length: Math.min(reader.sint32(), maxNestedTypes) }, () => reader.sint32());
   return path.length === 0 ? [0] : path;
 }

@@ -23,7 +23,7 @@ import {
 import { Tokens } from './tokens.ts';
 
 /** Messages and values of options within each other. */
-const mostLevels = 200;
+const maxLevels = 200;
 const labels: ReadonlySet<string> = new Set(['optional', 'required', 'repeated'] satisfies Label[]);
 
 /** Reads a .proto text. Throws InvalidSchema. */
@@ -63,8 +63,8 @@ class TextReader {
       else if (tokens.takeIf('package')) {
         file.package = tokens.path();
         // Names are looked for in each part.
-        if (file.package.split('.').length > mostLevels)
-          throw tokens.fault(`the package has more than ${mostLevels} parts`);
+        if (file.package.split('.').length > maxLevels)
+          throw tokens.fault(`the package has more than ${maxLevels} parts`);
         tokens.take(';');
       } else if (tokens.takeIf('import')) {
         const kind = tokens.isText ? 'plain' : tokens.next();
@@ -104,7 +104,7 @@ class TextReader {
   /** Reads statements up to the closing brace. */
   private body(statement: () => void): void {
     const { tokens } = this;
-    if (++this.level > mostLevels) throw tokens.fault(`there are more than ${mostLevels} levels`);
+    if (++this.level > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
     tokens.take('{');
     while (!tokens.takeIf('}')) if (!tokens.takeIf(';')) statement();
     this.level--;
@@ -213,10 +213,10 @@ class TextReader {
     return found;
   }
 
-  private range(most: number): number | Range {
+  private range(max: number): number | Range {
     const first = this.tokens.integer();
     if (!this.tokens.takeIf('to')) return first;
-    return { first, last: this.tokens.takeIf('max') ? most : this.tokens.integer() };
+    return { first, last: this.tokens.takeIf('max') ? max : this.tokens.integer() };
   }
 
   private service(): Service {
@@ -292,7 +292,7 @@ class TextReader {
     if (tokens.isText) return { kind: 'text', text: tokens.quoted() };
     if (tokens.current === '{') return { kind: 'map', entries: this.entries() };
     if (tokens.takeIf('[')) {
-      if (++this.level > mostLevels) throw tokens.fault(`there are more than ${mostLevels} levels`);
+      if (++this.level > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
       const items: OptionValue[] = [];
       while (!tokens.takeIf(']')) {
         items.push(this.value());

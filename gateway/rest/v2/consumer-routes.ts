@@ -9,7 +9,7 @@ import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, time, whole } from '../../http/shapes.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { fromBytes } from '../embedded.ts';
-import { consumerSettings, mostWaitMs, newConsumer } from './consumer-settings.ts';
+import { consumerSettings, maxWaitMs, newConsumer } from './consumer-settings.ts';
 import { type Consumer, type Consumers, type ReadLimits, usualReadLimits } from './consumers.ts';
 import { contentTypeOf, formatOf } from './content-type.ts';
 import { needGroupRead, needTopicRead } from './read-rights.ts';
@@ -136,7 +136,7 @@ async function read(
   services: RestServices,
   consumer: Consumer,
   call: Call,
-  { mostBytes, mostRecords }: ReadLimits,
+  { maxBytes, maxRecords }: ReadLimits,
 ): Promise<Reply> {
   const { format, waitMs } = consumer.settings;
   const wanted = formatOf(call.request.headers.get('accept'));
@@ -146,13 +146,13 @@ async function read(
       'The requested embedded data format does not match the deserializer for this consumer instance',
     );
   // Clients send -1 for "as usual".
-  const limitOf = (name: string, usual: number, most: number): number => {
+  const limitOf = (name: string, usual: number, max: number): number => {
     const wanted = call.count(name) ?? -1;
-    return Math.min(wanted < 0 ? usual : wanted, most);
+    return Math.min(wanted < 0 ? usual : wanted, max);
   };
-  const timeoutMs = limitOf('timeout', waitMs, mostWaitMs);
-  const limits = { mostBytes: limitOf('max_bytes', mostBytes, mostBytes), mostRecords };
-  const answer = await consumer.inTurn(async () => {
+  const timeoutMs = limitOf('timeout', waitMs, maxWaitMs);
+  const limits = { maxBytes: limitOf('max_bytes', maxBytes, maxBytes), maxRecords };
+  const response = await consumer.inTurn(async () => {
     const records = await consumer.read(timeoutMs, limits);
     try {
       if (hasMoved(consumer)) await needTopicRead(await services.client(), records);
@@ -162,7 +162,7 @@ async function read(
     }
     return decoded(services.payloads, consumer, records);
   });
-  return new Reply(200, writeJson(answer), { 'Content-Type': contentTypeOf(format) });
+  return new Reply(200, writeJson(response), { 'Content-Type': contentTypeOf(format) });
 }
 
 /**
@@ -171,25 +171,25 @@ async function read(
  */
 async function decoded(payloads: Payloads, consumer: Consumer, records: readonly ReadRecord[]): Promise<object[]> {
   const { format } = consumer.settings;
-  const answer: object[] = [];
+  const response: object[] = [];
   const breaks = new Breaks();
   for (const record of records) {
     const { topic, partition, offset } = record;
     try {
       const key = await fromBytes(payloads, format, record, 'key');
       const value = await fromBytes(payloads, format, record, 'value');
-      answer.push({ topic, key, value, partition, offset });
+      response.push({ topic, key, value, partition, offset });
       await breaks.take();
     } catch (error) {
       const isOfRecord = error instanceof HttpError && (error.status === 400 || error.status === 422);
-      const isPassed = isOfRecord && answer.length === 0;
-      consumer.putBack(records.slice(answer.length + (isPassed ? 1 : 0)));
+      const isPassed = isOfRecord && response.length === 0;
+      consumer.putBack(records.slice(response.length + (isPassed ? 1 : 0)));
       if (isPassed) throw new HttpError(error.code, `${topic}-${partition} at offset ${offset}: ${error.message}`);
       if (!isOfRecord) throw error;
       break;
     }
   }
-  return answer;
+  return response;
 }
 
 function offsetRoutes(services: RestServices, found: Find): Route[] {

@@ -5,8 +5,8 @@ import { embeddedFormats } from '../embedded.ts';
 import type { ConsumerSettings } from './consumers.ts';
 
 const defaultWaitMs = 1000;
-export const mostWaitMs = 60_000;
-const mostInt = 2 ** 31 - 1;
+export const maxWaitMs = 60_000;
+const maxInt = 2 ** 31 - 1;
 
 /** A request to make a consumer. `id`, `responseMinBytes` and `requestWaitMs` are older names. */
 export const newConsumer = object({
@@ -39,7 +39,7 @@ export function consumerSettings(group: string, fields: Partial<ValueOf<typeof n
     from,
     isAutoCommitted: commits === 'true',
     minBytes: Math.max(1, numberOf(fields, 'fetch.min.bytes', 'responseMinBytes') ?? 1),
-    waitMs: Math.min(mostWaitMs, numberOf(fields, 'consumer.request.timeout.ms', 'requestWaitMs') ?? defaultWaitMs),
+    waitMs: Math.min(maxWaitMs, numberOf(fields, 'consumer.request.timeout.ms', 'requestWaitMs') ?? defaultWaitMs),
   };
 }
 
@@ -52,7 +52,7 @@ function numberOf(
   const given = fields[name] ?? fields[olderName];
   if (given === undefined || given === '-1') return undefined;
   const value = Number(given);
-  if (!/\d/.test(given) || !Number.isInteger(value) || value < 0 || value > mostInt)
+  if (!/\d/.test(given) || !Number.isInteger(value) || value < 0 || value > maxInt)
     throw invalid(`${name} is not a number: ${given}`);
   return value;
 }

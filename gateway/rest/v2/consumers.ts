@@ -39,11 +39,11 @@ export interface LastingClient {
 /** Limits of one read. Records may be empty, so bytes alone do not limit it. */
 export interface ReadLimits {
   /** Of keys and values. One record is always read. */
-  readonly mostBytes: number;
-  readonly mostRecords: number;
+  readonly maxBytes: number;
+  readonly maxRecords: number;
 }
 
-export const usualReadLimits: ReadLimits = { mostBytes: 16 * 1024 * 1024, mostRecords: 100_000 };
+export const usualReadLimits: ReadLimits = { maxBytes: 16 * 1024 * 1024, maxRecords: 100_000 };
 
 /** A member of a group that a caller controls by requests. */
 export class Consumer {
@@ -75,7 +75,7 @@ export class Consumer {
   }
 
   /** Requests for one consumer run one after the other. */
-  inTurn<Answer>(work: () => Promise<Answer>): Promise<Answer> {
+  inTurn<Response>(work: () => Promise<Response>): Promise<Response> {
     this.usedAtMs = performance.now();
     const turn = this.#turn.then(work);
     this.#turn = turn
@@ -113,13 +113,13 @@ export class Consumer {
   }
 
   /** Ends with the record that reaches a limit. */
-  async read(maxWaitMs: number, { mostBytes, mostRecords }: ReadLimits): Promise<ReadRecord[]> {
+  async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ReadRecord[]> {
     const reader = this.#needReader();
     const taken: ReadRecord[] = [];
     let bytes = 0;
     let waitMs = maxWaitMs;
     const breaks = new Breaks();
-    while (bytes < mostBytes && taken.length < mostRecords) {
+    while (bytes < maxBytes && taken.length < maxRecords) {
       const [record] = await reader.read({ maxWaitMs: waitMs, maxRecords: 1 });
       if (record === undefined) break;
       taken.push(record);

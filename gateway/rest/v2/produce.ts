@@ -1,4 +1,4 @@
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { Producer, ProducerRecord } from '../../../client/producer.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { Breaks } from '../../http/breaks.ts';
@@ -12,13 +12,13 @@ import { formatOf, restContentType } from './content-type.ts';
 import { findTopic } from './find-topic.ts';
 import type { RestServices } from './topics.ts';
 
-const mostRecords = 100_000;
+const maxRecords = 100_000;
 
 export const production = object({
   records: listOf(
     object({ key: optional(anything), value: optional(anything), partition: optional(whole(0, 2 ** 31 - 1)) }),
     1,
-    mostRecords,
+    maxRecords,
   ),
   key_schema: optional(text),
   key_schema_id: optional(int32),
@@ -49,8 +49,8 @@ export async function produce(services: RestServices, call: Call<Production>, pa
   // The producer has the brokers make a missing topic, unless they are configured not to.
   if (outcomes.every(isUnknown)) await findTopic(services, call);
   const offsets = outcomes.map(described);
-  const answer = { offsets, key_schema_id: keySchema?.id ?? null, value_schema_id: valueSchema?.id ?? null };
-  return new Reply(statusOf(offsets), writeJson(answer), { 'Content-Type': restContentType });
+  const response = { offsets, key_schema_id: keySchema?.id ?? null, value_schema_id: valueSchema?.id ?? null };
+  return new Reply(statusOf(offsets), writeJson(response), { 'Content-Type': restContentType });
 }
 
 /** The schema of all keys, or of all values. Null if none of them needs one. */
@@ -71,7 +71,7 @@ async function schemaFor(
   throw new HttpError(part === 'key' ? 42201 : 42202, `${part}_schema or ${part}_schema_id is missing`);
 }
 
-type Outcome = { readonly partition: number; readonly offset: number } | KafkaError | NoAnswer;
+type Outcome = { readonly partition: number; readonly offset: number } | KafkaError | NoResponse;
 
 /** Records are sent in their order. */
 async function deliverAll(producer: Producer, records: readonly ProducerRecord[]): Promise<Outcome[]> {
@@ -79,7 +79,7 @@ async function deliverAll(producer: Producer, records: readonly ProducerRecord[]
   const deliveries: Promise<Outcome>[] = [];
   for (const record of records) {
     const delivery = producer.send(record).catch((error: unknown) => {
-      if (error instanceof KafkaError || error instanceof NoAnswer) return error;
+      if (error instanceof KafkaError || error instanceof NoResponse) return error;
       throw error;
     });
     deliveries.push(delivery);

@@ -41,9 +41,9 @@ export function aclRoutes(services: RestServices): Route[] {
       query,
       handle: ofCluster(services, async (request) => {
         const { patternTypeFilter, ...filter } = filterOf(request.call);
-        const answer = await request.client.call(apiKey.DescribeAcls, { ...filter, patternTypeFilter });
-        refuseError(answer.errorCode, 'permissions', answer.errorMessage);
-        const all = answer.resources.flatMap(({ acls, ...resource }) =>
+        const response = await request.client.call(apiKey.DescribeAcls, { ...filter, patternTypeFilter });
+        refuseError(response.errorCode, 'permissions', response.errorMessage);
+        const all = response.resources.flatMap(({ acls, ...resource }) =>
           acls.map((acl) => described(request, { ...resource, ...acl })),
         );
         return request.links.list('KafkaAclList', ['acls'], all);

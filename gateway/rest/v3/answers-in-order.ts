@@ -1,39 +1,39 @@
 /** Work on one item. It may still run when the next item begins. */
-export interface Begun<Answer> {
-  readonly answer: Promise<Answer>;
+export interface Begun<Response> {
+  readonly response: Promise<Response>;
   readonly size: number;
 }
 
 /** For items without an answer, and those whose answer was not taken yet. One item is always allowed. */
 export interface InOrderLimits {
-  readonly mostItems: number;
-  readonly mostSize: number;
+  readonly maxItems: number;
+  readonly maxSize: number;
 }
 
-type Result<Answer> = { readonly answer: Answer } | { readonly error: unknown };
+type Result<Response> = { readonly response: Response } | { readonly error: unknown };
 
-interface Waiting<Answer> {
+interface Waiting<Response> {
   readonly size: number;
   /** Undefined while the work runs. */
-  result: Result<Answer> | undefined;
+  result: Result<Response> | undefined;
 }
 
 /**
  * Begins items one after the other as they arrive, without waiting for their answers. Yields the answers in the order of
  * the items: all that are there at once. An error, of an item or of `items`, is thrown after the answers before it.
  */
-export async function* answersInOrder<Item, Answer>(
+export async function* responsesInOrder<Item, Response>(
   items: AsyncIterable<Item>,
-  begin: (item: Item) => Promise<Begun<Answer>>,
+  begin: (item: Item) => Promise<Begun<Response>>,
   limits: InOrderLimits,
-): AsyncGenerator<Answer[], void, void> {
-  const line = new Line<Answer>(limits);
+): AsyncGenerator<Response[], void, void> {
+  const line = new Line<Response>(limits);
   void line.beginAll(items, begin);
   try {
     for (;;) {
-      const answers = line.take();
-      if (answers === null) return;
-      if (answers.length > 0) yield answers;
+      const responses = line.take();
+      if (responses === null) return;
+      if (responses.length > 0) yield responses;
       else await line.changed;
     }
   } finally {
@@ -41,9 +41,9 @@ export async function* answersInOrder<Item, Answer>(
   }
 }
 
-class Line<Answer> {
+class Line<Response> {
   readonly #limits: InOrderLimits;
-  readonly #waiting: Waiting<Answer>[] = [];
+  readonly #waiting: Waiting<Response>[] = [];
   #size = 0;
   #isClosed = false;
   /** Set when no more items come. */
@@ -59,7 +59,7 @@ class Line<Answer> {
     return this.#change.promise;
   }
 
-  async beginAll<Item>(items: AsyncIterable<Item>, begin: (item: Item) => Promise<Begun<Answer>>): Promise<void> {
+  async beginAll<Item>(items: AsyncIterable<Item>, begin: (item: Item) => Promise<Begun<Response>>): Promise<void> {
     try {
       for await (const item of items) {
         while (this.#isFull && !this.#isClosed) await this.changed;
@@ -74,23 +74,23 @@ class Line<Answer> {
   }
 
   /** The answers that are next and there; null after the last. Throws the error that is next. */
-  take(): Answer[] | null {
-    const answers: Answer[] = [];
+  take(): Response[] | null {
+    const responses: Response[] = [];
     for (let next = this.#waiting[0]; next?.result !== undefined; next = this.#waiting[0]) {
       if ('error' in next.result) {
-        if (answers.length > 0) break;
+        if (responses.length > 0) break;
         throw next.result.error;
       }
-      answers.push(next.result.answer);
+      responses.push(next.result.response);
       this.#waiting.shift();
       this.#size -= next.size;
     }
-    if (answers.length > 0) this.#tell();
+    if (responses.length > 0) this.#tell();
     else if (this.#waiting.length === 0 && this.#end !== null) {
       if ('error' in this.#end) throw this.#end.error;
       return null;
     }
-    return answers;
+    return responses;
   }
 
   close(): void {
@@ -99,20 +99,20 @@ class Line<Answer> {
   }
 
   get #isFull(): boolean {
-    const { mostItems, mostSize } = this.#limits;
-    return this.#waiting.length >= mostItems || (this.#waiting.length > 0 && this.#size >= mostSize);
+    const { maxItems, maxSize } = this.#limits;
+    return this.#waiting.length >= maxItems || (this.#waiting.length > 0 && this.#size >= maxSize);
   }
 
-  #add({ answer, size }: Begun<Answer>): void {
-    const entry: Waiting<Answer> = { size, result: undefined };
+  #add({ response, size }: Begun<Response>): void {
+    const entry: Waiting<Response> = { size, result: undefined };
     this.#waiting.push(entry);
     this.#size += size;
-    const settled = (result: Result<Answer>): void => {
+    const settled = (result: Result<Response>): void => {
       entry.result = result;
       if (this.#waiting[0] === entry) this.#tell();
     };
-    answer.then(
-      (value) => settled({ answer: value }),
+    response.then(
+      (value) => settled({ response: value }),
       (error: unknown) => settled({ error }),
     );
   }

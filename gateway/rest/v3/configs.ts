@@ -8,7 +8,7 @@ import { jsonWithList } from '../../http/json-list.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import { flag, listOf, object, oneOf, optional, scalar, text, type ValueOf } from '../../http/shapes.ts';
-import { refusalOf } from '../errors.ts';
+import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { brokerNamed, type ClusterCall, ofCluster } from './services.ts';
 
@@ -111,8 +111,8 @@ function routesOfAll(services: RestServices): Route[] {
         for (const { name, ...change } of changes) await needKnown(request, topics, name, change);
         const failures: object[] = [];
         for (const { name, ...change } of changes) {
-          const refusal = await refusalTo(() => alterConfigs(request.client, { type: topics.type, name }, change));
-          if (refusal !== null) failures.push({ topic_name: name, error_code: refusal.code, message: refusal.message });
+          const error = await errorTo(() => alterConfigs(request.client, { type: topics.type, name }, change));
+          if (error !== null) failures.push({ topic_name: name, error_code: error.code, message: error.message });
         }
         if (failures.length === 0) return new Reply(204, null);
         return new Reply(207, writeJson({ failures }), { 'Content-Type': 'application/json' });
@@ -206,14 +206,14 @@ async function needKnown(
 }
 
 /** Null if `change` succeeds. */
-async function refusalTo(change: () => Promise<void>): Promise<HttpError | null> {
+async function errorTo(change: () => Promise<void>): Promise<HttpError | null> {
   try {
     await change();
     return null;
   } catch (error) {
-    const refusal = refusalOf(error);
-    if (refusal === undefined) throw error;
-    return refusal;
+    const rejection = errorOf(error);
+    if (rejection === undefined) throw error;
+    return rejection;
   }
 }
 

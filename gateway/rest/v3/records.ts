@@ -7,16 +7,16 @@ import { readJsonText, writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import { anything, int32, listOf, object, optional, text, time, type ValueOf } from '../../http/shapes.ts';
 import { bytesOfBase64 } from '../embedded.ts';
-import { refusalOf } from '../errors.ts';
+import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
-import { answersInOrder, type Begun } from './answers-in-order.ts';
+import { type Begun, responsesInOrder } from './answers-in-order.ts';
 import { encodedData, recordData } from './record-data.ts';
 import { type ClusterCall, ofCluster } from './services.ts';
 
-const mostRecordBytes = 16 * 1024 * 1024;
-const mostEntries = 10_000;
+const maxRecordBytes = 16 * 1024 * 1024;
+const maxEntries = 10_000;
 /** Of one stream, while they are on their way. */
-const inOneStream = { mostItems: 1000, mostSize: 1024 * 1024 };
+const inOneStream = { maxItems: 1000, maxSize: 1024 * 1024 };
 const ofRecord = {
   partition_id: optional(int32),
   headers: optional(listOf(object({ name: text, value: optional(text) }))),
@@ -27,7 +27,7 @@ const ofRecord = {
 const newRecord = object(ofRecord);
 const batch = object({ entries: listOf(object({ id: anything, ...ofRecord })) });
 
-interface Answer {
+interface Response {
   /** 200 if the record was written. */
   readonly error_code: number;
   readonly [field: string]: unknown;
@@ -51,19 +51,19 @@ export function recordRoutes(services: RestServices): Route[] {
         const { entries } = await request.call.body();
         const ids = checkedIds(entries.map(({ id }) => id));
         const producer = await services.producer();
-        const begun: Promise<Answer>[] = [];
+        const begun: Promise<Response>[] = [];
         for (const entry of entries) {
-          const { answer } = await write(services, request, producer, () => entry);
-          begun.push(answer);
+          const { response } = await write(services, request, producer, () => entry);
+          begun.push(response);
           // A failure of our own is thrown below, when all were sent.
-          answer.catch(() => undefined);
+          response.catch(() => undefined);
         }
-        const answers = await Promise.all(begun);
+        const responses = await Promise.all(begun);
         const successes: object[] = [];
         const failures: object[] = [];
-        for (const [index, { error_code: code, ...answer }] of answers.entries()) {
-          if (code === 200) successes.push({ id: ids[index], ...answer });
-          else failures.push({ id: ids[index], error_code: code, ...answer });
+        for (const [index, { error_code: code, ...response }] of responses.entries()) {
+          if (code === 200) successes.push({ id: ids[index], ...response });
+          else failures.push({ id: ids[index], error_code: code, ...response });
         }
         return new Reply(207, writeJson({ successes, failures }), { 'Content-Type': 'application/json' });
       }),
@@ -74,7 +74,7 @@ export function recordRoutes(services: RestServices): Route[] {
 /** The answers name their records by these. Throws HttpError. */
 function checkedIds(ids: readonly unknown[]): string[] {
   const refused = (reason: string) => new HttpError(42208, `Error: the batch is invalid: ${reason}`);
-  if (ids.length === 0 || ids.length > mostEntries) throw refused(`it must have 1 to ${mostEntries} entries`);
+  if (ids.length === 0 || ids.length > maxEntries) throw refused(`it must have 1 to ${maxEntries} entries`);
   const names = ids.map((id) => {
     if (typeof id !== 'string' || !/^[\w-]{1,80}$/.test(id))
       throw refused('the id of an entry is a text of 1 to 80 letters, digits, - and _');
@@ -86,14 +86,14 @@ function checkedIds(ids: readonly unknown[]): string[] {
 
 async function writeStream(services: RestServices, request: ClusterCall): Promise<Reply> {
   const { hold } = request.call;
-  const objects = jsonObjects(request.call, mostRecordBytes);
+  const objects = jsonObjects(request.call, maxRecordBytes);
   const first = await objects.next();
   if (first.done === true) throw new HttpError(422, 'Payload error. Null input provided. Data is required.');
   const producer = await services.producer();
-  const begin = async (json: string): Promise<Begun<Answer>> => {
+  const begin = async (json: string): Promise<Begun<Response>> => {
     await producer.room();
-    const { answer } = await write(services, request, producer, () => recordIn(json));
-    return { answer: answer.finally(() => hold(-json.length)), size: json.length };
+    const { response } = await write(services, request, producer, () => recordIn(json));
+    return { response: response.finally(() => hold(-json.length)), size: json.length };
   };
   const second = objects.next();
   let isOnly = false;
@@ -104,24 +104,24 @@ async function writeStream(services: RestServices, request: ClusterCall): Promis
     () => undefined,
   );
   // Some callers wait for this answer before they send the next record.
-  const only = await (await begin(first.value)).answer;
+  const only = await (await begin(first.value)).response;
   if (isOnly) return new Reply(200, writeJson(only), { 'Content-Type': 'application/json' });
   const rest = async function* (): AsyncGenerator<string, void, void> {
     const next = await second;
     if (next.done !== true) yield next.value;
     yield* objects;
   };
-  const further = answersInOrder(rest(), begin, inOneStream);
+  const further = responsesInOrder(rest(), begin, inOneStream);
   return new Reply(200, linesOf(only, further), { 'Content-Type': 'application/json' });
 }
 
 /** A line for each answer. */
-async function* linesOf(first: Answer, further: AsyncIterable<Answer[]>): AsyncGenerator<Uint8Array, void, void> {
-  const lines = (answers: readonly object[]): Uint8Array =>
-    Buffer.from(answers.map((each) => `${writeJson(each)}\n`).join(''));
+async function* linesOf(first: Response, further: AsyncIterable<Response[]>): AsyncGenerator<Uint8Array, void, void> {
+  const lines = (responses: readonly object[]): Uint8Array =>
+    Buffer.from(responses.map((each) => `${writeJson(each)}\n`).join(''));
   yield lines([first]);
   try {
-    for await (const answers of further) yield lines(answers);
+    for await (const responses of further) yield lines(responses);
   } catch (error) {
     if (!(error instanceof HttpError)) throw error;
     yield lines([{ error_code: error.code, message: error.message }]);
@@ -142,7 +142,7 @@ async function write(
   { call, cluster }: ClusterCall,
   producer: Producer,
   read: () => ValueOf<typeof newRecord>,
-): Promise<{ readonly answer: Promise<Answer> }> {
+): Promise<{ readonly response: Promise<Response> }> {
   const topic = call.part('topic');
   try {
     const { partition_id: partition, timestamp: timestampMs = Date.now(), headers = [], ...record } = read();
@@ -161,21 +161,21 @@ async function write(
       ...(partition !== undefined && { partition }),
     });
     const timestamp = new Date(timestampMs).toISOString();
-    const written = ({ partition: partitionId, offset }: Delivery): Answer => {
+    const written = ({ partition: partitionId, offset }: Delivery): Response => {
       const place = { cluster_id: cluster.clusterId, topic_name: topic, partition_id: partitionId, offset, timestamp };
       return { error_code: 200, ...place, key: key.described, value: value.described };
     };
-    return { answer: sent.then(written, refused) };
+    return { response: sent.then(written, refused) };
   } catch (error) {
-    return { answer: Promise.resolve(refused(error)) };
+    return { response: Promise.resolve(refused(error)) };
   }
 }
 
 /** Throws errors that the caller has not caused. */
-function refused(error: unknown): Answer {
-  const refusal = error instanceof HttpError ? error : refusalOf(error);
-  if (refusal === undefined) throw error;
+function refused(error: unknown): Response {
+  const rejection = error instanceof HttpError ? error : errorOf(error);
+  if (rejection === undefined) throw error;
   const caller = Caller.current;
-  if (caller !== undefined && (refusal.status === 401 || refusal.status === 403)) caller.isDenied = true;
-  return { error_code: refusal.code, message: refusal.message };
+  if (caller !== undefined && (rejection.status === 401 || rejection.status === 403)) caller.isDenied = true;
+  return { error_code: rejection.code, message: rejection.message };
 }

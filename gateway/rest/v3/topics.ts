@@ -123,9 +123,9 @@ async function operationsOf(
   if (!Object.keys(withOperations).some((name) => call.flag(name))) return new Map();
   const topics = names?.map((name) => ({ name })) ?? null;
   const request = { topics, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
-  const answer = await client.call(apiKey.Metadata, request);
+  const response = await client.call(apiKey.Metadata, request);
   return new Map(
-    answer.topics.map(({ name, topicAuthorizedOperations: bits }) => {
+    response.topics.map(({ name, topicAuthorizedOperations: bits }) => {
       const allowed = Object.entries(aclOperation).filter(([, code]) => (bits & (1 << code)) !== 0);
       return [name ?? '', allowed.map(([operation]) => constantOf(operation))];
     }),

@@ -14,7 +14,7 @@ interface Waiting {
 }
 
 /** Bytes read and not yet passed on, above which the source is not read. */
-const mostWaitingBytes = 1 << 20;
+const maxWaitingBytes = 1 << 20;
 
 /** One direction of a connection. */
 export class Pump {
@@ -52,7 +52,7 @@ export class Pump {
       if (bytes === null) this.#sink.destroy();
       else this.#sink.write(bytes);
     }
-    if (this.#link.isBlocked || this.#waitingBytes > mostWaitingBytes) this.#source.pause();
+    if (this.#link.isBlocked || this.#waitingBytes > maxWaitingBytes) this.#source.pause();
     else this.#source.resume();
   }
 

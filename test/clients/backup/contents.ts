@@ -20,7 +20,7 @@ import { readStored } from '../../../client/read-stored.ts';
 import { alterCredentials } from '../../../client/scram-credentials.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
 import { isLongRun } from '../../support/nodes/run-length.ts';
-import { ownLogIn } from '../../support/nodes/sasl-properties.ts';
+import { ownAuthentication } from '../../support/nodes/sasl-properties.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { Backups, fill, textOf } from './backups.ts';
 import { client, node } from './node.ts';
@@ -28,8 +28,8 @@ import { client, node } from './node.ts';
 async function commit(group: string, name: string, offset: number): Promise<void> {
   const partitions = [{ partitionIndex: 0, committedOffset: BigInt(offset), committedMetadata: `at ${offset}` }];
   const request = { groupId: group, topics: [{ name, partitions }] };
-  const answer = await client.call(apiKey.OffsetCommit, request, { coordinatorOf: { group }, newestVersion: 9 });
-  assert.equal(answer.topics[0]!.partitions[0]!.errorCode, 0);
+  const response = await client.call(apiKey.OffsetCommit, request, { coordinatorOf: { group }, newestVersion: 9 });
+  assert.equal(response.topics[0]!.partitions[0]!.errorCode, 0);
 }
 
 const logOf = (topic: string) => readFileSync(join(node.directory, `${topic}-0`, `${'0'.repeat(20)}.log`));
@@ -103,8 +103,8 @@ test('a backup has topics, waiting records, groups, rules, users and quotas', as
 });
 
 test('keys of users and the hold on commits need ClusterAction, and the documented rules are enough', async () => {
-  const logIn = ownLogIn('PLAIN', { username: 'alice', password: 'alice-secret' });
-  await using alice = await connect({ bootstrap: node.bootstrap, logIn });
+  const login = ownAuthentication('PLAIN', { username: 'alice', password: 'alice-secret' });
+  await using alice = await connect({ bootstrap: node.bootstrap, authenticate: login });
   const plain = await alice.call(apiKey.DescribeUserScramCredentials, { users: null });
   const { mechanism: _, iterations: __, ...secrets } = plain.results[0]!.credentialInfos[0]!;
   assert.deepEqual(secrets, { unknownTaggedFields: [] });

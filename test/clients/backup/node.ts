@@ -5,7 +5,7 @@ import { after } from 'node:test';
 import { connect } from '../../../client/client.ts';
 import { MillraceHere } from '../../support/clients/millrace-here.ts';
 import { propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
-import { ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
+import { ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const properties = {
@@ -24,13 +24,17 @@ const properties = {
 };
 
 export const node = await startMillrace({ properties }, { after });
-export const client = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN'), retryBackoffMs: 5 });
+export const client = await connect({
+  bootstrap: node.bootstrap,
+  authenticate: ownAuthentication('PLAIN'),
+  retryBackoffMs: 5,
+});
 after(() => client.close());
 
-export const logInFile = join(tempDirFor({ after }), 'client.properties');
-writeFileSync(logInFile, propertiesText(saslClient('PLAIN')));
+export const loginFile = join(tempDirFor({ after }), 'client.properties');
+writeFileSync(loginFile, propertiesText(saslClient('PLAIN')));
 
 /** What `millrace LINE` prints, if it ends with this status. */
 export function millrace(line: string, status = 0): Promise<string> {
-  return new MillraceHere(node.bootstrap).run(`${line} --command-config ${logInFile}`, status);
+  return new MillraceHere(node.bootstrap).run(`${line} --command-config ${loginFile}`, status);
 }

@@ -13,8 +13,12 @@ const partitions = [0, 1, 2];
 async function transact(client: Client, topic: string, id: string, goesOn: (count: number) => boolean): Promise<void> {
   const to = { coordinatorOf: { transaction: id }, isRepeatable: true, newestVersion: 3 };
   const { producerId, producerEpoch } = await eventually(async () => {
-    const answer = await client.call(apiKey.InitProducerId, { transactionalId: id, transactionTimeoutMs: 600_000 }, to);
-    return answer.errorCode === 0 && answer;
+    const response = await client.call(
+      apiKey.InitProducerId,
+      { transactionalId: id, transactionTimeoutMs: 600_000 },
+      to,
+    );
+    return response.errorCode === 0 && response;
   });
   const own = { transactionalId: id, producerId, producerEpoch };
   for (let number = 0; goesOn(number); number++) {
@@ -32,8 +36,11 @@ async function transact(client: Client, topic: string, id: string, goesOn: (coun
       const records = builder.append(Date.now(), Buffer.from(id), Buffer.from(String(number))).build(checksum);
       const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }];
       const request = { transactionalId: id, acks: -1, timeoutMs: 60_000, topicData };
-      const answer = await client.call(apiKey.Produce, request, { leaderOf: { topic, partition }, newestVersion: 11 });
-      assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+      const response = await client.call(apiKey.Produce, request, {
+        leaderOf: { topic, partition },
+        newestVersion: 11,
+      });
+      assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
     }
     const topics = [
       { name: topic, partitions: [{ partitionIndex: 0, committedOffset: BigInt(number), committedMetadata: '' }] },

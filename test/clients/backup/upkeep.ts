@@ -17,7 +17,7 @@ import { dieWithUs } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { Backups, fill } from './backups.ts';
-import { client, logInFile, millrace, node } from './node.ts';
+import { client, loginFile, millrace, node } from './node.ts';
 
 const program = join(import.meta.dirname, '../../../bin/millrace.js');
 const noRules = { remove: [], unpin: [], isDryRun: false, note: () => {} };
@@ -25,7 +25,7 @@ const filesIn = (cwd: string): string[] =>
   globSync('**/*', { cwd }).filter((name) => statSync(join(cwd, name), { throwIfNoEntry: false })?.isFile());
 
 function begin(t: TestContext, line: string) {
-  const words = [program, ...line.split(' '), '--server', node.bootstrap, '--command-config', logInFile];
+  const words = [program, ...line.split(' '), '--server', node.bootstrap, '--command-config', loginFile];
   const child = spawn(process.execPath, words, { stdio: 'ignore' });
   dieWithUs(child);
   t.after(() => child.kill('SIGKILL'));
@@ -160,15 +160,15 @@ test('create, list, verify and prune, with a pin', async (t) => {
 });
 
 test('bad options are refused with their cause', async () => {
-  const refusals = {
+  const errors = {
     '--to x --every 15': /not a span of time/,
     '--to x --topics a/b': /not the name of a topic/,
     '--to x --segment-size 5GB': /more than 1GiB/,
     '--to x --metrics 127.0.0.1:1': /--metrics needs --every/,
     '--to ftp://x/y': /ftp:\/\/ is not supported/,
-    [`--to ${logInFile}`]: /client\.properties/,
+    [`--to ${loginFile}`]: /client\.properties/,
   };
-  for (const [line, cause] of Object.entries(refusals)) assert.match(await millrace(`backup create ${line}`, 1), cause);
+  for (const [line, cause] of Object.entries(errors)) assert.match(await millrace(`backup create ${line}`, 1), cause);
 });
 
 test('--every goes on after failures, serves metrics, and ends at SIGTERM', async (t) => {

@@ -37,9 +37,9 @@ test('a version of ApiVersions that is too new is answered, other strange reques
     t.after(() => client.close());
     return client;
   };
-  const answer = await (await connect()).exchange(apiKey.ApiVersions, 99, new Uint8Array(0));
+  const response = await (await connect()).exchange(apiKey.ApiVersions, 99, new Uint8Array(0));
   // Error code, one API: ApiVersions, 0 to 5.
-  assert.equal(answer.toString('hex'), '002300000001001200000005');
+  assert.equal(response.toString('hex'), '002300000001001200000005');
   const refused = [
     [apiKey.GetTelemetrySubscriptions, 0],
     [apiKey.Metadata, 99],
@@ -88,18 +88,18 @@ async function addressed(t: TestContext, port: number): Promise<object[]> {
     { clusterId, nodeId: 2 },
     { clusterId: 'other', nodeId: 1 },
   ];
-  const answers: object[] = [];
+  const responses: object[] = [];
   for (const node of meant) {
     const request = { ...software, ...node };
-    const answer = (await client.call(apiKey.ApiVersions, 5, request)) as ApiVersionsResponse;
+    const response = (await client.call(apiKey.ApiVersions, 5, request)) as ApiVersionsResponse;
     const byName = <T extends { name: string }>(rows: readonly T[]) =>
       [...rows].sort((a, b) => (a.name < b.name ? -1 : 1)).map((row) => ({ ...row, unknownTaggedFields: null }));
-    answers.push({
-      errorCode: answer.errorCode,
-      hasApis: answer.apiKeys.length > 0,
-      supported: byName(answer.supportedFeatures),
-      finalized: byName(answer.finalizedFeatures),
+    responses.push({
+      errorCode: response.errorCode,
+      hasApis: response.apiKeys.length > 0,
+      supported: byName(response.supportedFeatures),
+      finalized: byName(response.finalizedFeatures),
     });
   }
-  return answers;
+  return responses;
 }

@@ -104,7 +104,7 @@ const integers: readonly Line[] = [
   `${readLongs} --skip-message-on-error`,
 ];
 
-const refusals: readonly Line[] = [
+const errors: readonly Line[] = [
   ...refusedProducers,
   'kafka-console-consumer --topic t@ --partition 0 --offset -1',
   'kafka-console-consumer --topic t@ --partition 0 --offset x',
@@ -124,5 +124,5 @@ const refusals: readonly Line[] = [
 test('console commands do what those of Apache Kafka do', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([...producers, ...consumers, ...integers]);
-  await compareOffline(refusals);
+  await compareOffline(errors);
 });

@@ -15,12 +15,12 @@ const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
 async function compare(
   t: TestContext,
   groupId: string,
-  course: (witness: ShareWitness) => Promise<void>,
+  scenario: (witness: ShareWitness) => Promise<void>,
 ): Promise<void> {
   const [theirs, ours] = await Promise.all(
     [nodes.theirs, nodes.ours].map(async ({ port }) => {
       const witness = await ShareWitness.start(port, groupId, t);
-      await course(witness);
+      await scenario(witness);
       return witness.notes;
     }),
   );
@@ -166,7 +166,7 @@ test(`random requests to the share coordinator, MILLRACE_SEED=${firstSeed}`, asy
 });
 
 /** Members come and go, topics change, and an administrator resets and deletes. */
-async function groupCourse(witness: ShareWitness, random: SeededRandom, memberCount: number): Promise<void> {
+async function groupScenario(witness: ShareWitness, random: SeededRandom, memberCount: number): Promise<void> {
   const { groupId } = witness;
   witness.hidesAssignments = memberCount > 1;
   const names = ['a', 'b', 'c'].map((name) => `${groupId}-${name}`);
@@ -233,7 +233,7 @@ test(`random courses of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => 
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
     await compare(t, `course-${seed}`, (witness) =>
-      groupCourse(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1),
+      groupScenario(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1),
     );
   }
 });

@@ -53,11 +53,11 @@ function prepare(t: TestContext, name: string, configs: Record<string, string> =
   return Promise.all(sides);
 }
 
-async function same<Answer>(
+async function same<Response>(
   sides: readonly Side[],
-  ask: (side: Side) => Promise<Answer>,
+  ask: (side: Side) => Promise<Response>,
   what: string,
-): Promise<Answer> {
+): Promise<Response> {
   const [ours, theirs] = await Promise.all(sides.map(ask));
   assert.deepEqual(ours, theirs, `${what}: ${JSON.stringify(ours)}, and Apache Kafka ${JSON.stringify(theirs)}`);
   return ours!;

@@ -34,9 +34,13 @@ function compare(bootstrap: string, lines: readonly string[]): Promise<void> {
 
 async function beat(client: Client, thread: StreamsThread, more = {}): Promise<void> {
   const coordinatorOf = { group: thread.identity.groupId! };
-  const answer = await client.call(apiKey.StreamsGroupHeartbeat, { ...thread.heartbeat(), ...more }, { coordinatorOf });
-  assert.equal(answer.errorCode, 0);
-  thread.hear(answer);
+  const response = await client.call(
+    apiKey.StreamsGroupHeartbeat,
+    { ...thread.heartbeat(), ...more },
+    { coordinatorOf },
+  );
+  assert.equal(response.errorCode, 0);
+  thread.hear(response);
   thread.follow();
 }
 
@@ -149,10 +153,10 @@ test('kafka-streams-groups prints the description of a topology', async (t) => {
     globalStores: [{ source: { ...source, successors: ['count'] }, processor: { ...processor, successors: [] } }],
   };
   const request = { groupId: 'told', memberId: 'm', topologyDescription };
-  const answer = await client.call(apiKey.StreamsGroupTopologyDescriptionUpdate, request, {
+  const response = await client.call(apiKey.StreamsGroupTopologyDescriptionUpdate, request, {
     coordinatorOf: { group: 'told' },
   });
-  assert.equal(answer.errorCode, 0);
+  assert.equal(response.errorCode, 0);
   await compareCommands(nodes.tools, [
     `kafka-streams-groups --describe --group told --topology --bootstrap-server ${bootstrap}`,
   ]);

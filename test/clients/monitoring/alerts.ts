@@ -16,16 +16,7 @@ import { byLength } from '../../support/nodes/run-length.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
-import {
-  ballast,
-  client,
-  cluster,
-  createTopic,
-  millrace,
-  mostOffsets,
-  scrapeUntil,
-  smallDirectory,
-} from './cluster.ts';
+import { ballast, client, cluster, createTopic, maxOffsets, millrace, scrapeUntil, smallDirectory } from './cluster.ts';
 import { type Expectation, type Phase, phaseMinutes, promtool, replay } from './replay.ts';
 
 /** That takes a node which runs from the sources. */
@@ -88,9 +79,9 @@ async function phaseWithAny(...conditions: readonly ((page: Scrape) => boolean)[
 async function groupsFallBehind(): Promise<Phase> {
   await createTopic(
     'wide',
-    Array.from({ length: mostOffsets + 1 }, () => [1]),
+    Array.from({ length: maxOffsets + 1 }, () => [1]),
   );
-  const offsets = Array.from({ length: mostOffsets + 1 }, (_, partition) => ({
+  const offsets = Array.from({ length: maxOffsets + 1 }, (_, partition) => ({
     topic: 'wide',
     partition,
     offset: 0,

@@ -18,12 +18,12 @@ test('the alert for a late backup fires when backups fail and when the command i
   const phaseMs = phaseMinutes * 60_000;
   const metrics = new BackupMetrics('s3://backups/"prod"/', null, 1.2 * phaseMs);
   /** The phase at whose start the newest backup was taken; null while the command is dead. */
-  const course = [0, 1, 1, 3, null, 5];
-  const phases = course.map((phase) => {
+  const scenario = [0, 1, 1, 3, null, 5];
+  const phases = scenario.map((phase) => {
     metrics.last = { takenAtMs: (phase ?? 0) * phaseMs } as Manifest;
     return { backup: phase === null ? null : new Scrape(metrics.text()) };
   });
-  const expected = course.map((phase, at) => ({
+  const expected = scenario.map((phase, at) => ({
     expression: 'group(ALERTS{alertstate="firing"}) by (alertname)',
     minute: (at + 1) * phaseMinutes - 1,
     labels: phase === at ? [] : ['{alertname="MillraceBackupLate"}'],

@@ -24,11 +24,11 @@ export const collector = {
   last: new Map<number, { path: string | undefined; headers: IncomingHttpHeaders; body: Buffer }>(),
 };
 const server = createServer((request, response) => {
-  const answer = (body: Buffer): void => {
+  const respond = (body: Buffer): void => {
     collector.last.set(Number(request.headers.node), { path: request.url, headers: request.headers, body });
     response.writeHead(collector.status).end();
   };
-  buffer(request).then(answer, () => response.destroy());
+  buffer(request).then(respond, () => response.destroy());
 });
 await once(server.listen(0, '127.0.0.1').unref(), 'listening');
 
@@ -41,7 +41,7 @@ if (ballast !== null) writeFileSync(ballast, new Uint8Array(0.92 * smallBytes));
 export const smallDirectory = join(small, 'data');
 
 export const secrets = { header: 'token-of-the-collector', password: 'password-of-the-key', custom: 'of-a-plug-in' };
-export const mostOffsets = 40;
+export const maxOffsets = 40;
 export const metricsPorts = await freePorts(3);
 
 const ownProperties: readonly Record<string, string>[] = [
@@ -57,7 +57,7 @@ export const cluster = await TestCluster.start(
     properties: {
       'millrace.metrics.listener': `http://127.0.0.1:${metricsPorts[at]}`,
       'millrace.metrics.lag.names': 'kafka_exporter,burrow',
-      'millrace.metrics.lag.offsets.max': String(mostOffsets),
+      'millrace.metrics.lag.offsets.max': String(maxOffsets),
       'share.coordinator.state.topic.num.partitions': '3',
       'millrace.metrics.otlp.endpoint': `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
       'millrace.metrics.otlp.headers': `Authorization=Bearer%20${secrets.header}, node=${at + 1}`,
@@ -88,8 +88,8 @@ export async function createTopic(
   const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] }));
   const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
   const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: settings };
-  const answer = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: patienceMs });
-  refuseError(answer.topics[0].errorCode, name, answer.topics[0].errorMessage);
+  const response = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: patienceMs });
+  refuseError(response.topics[0].errorCode, name, response.topics[0].errorMessage);
   await cluster.informed();
 }
 
@@ -104,8 +104,8 @@ export function scrapeUntil(id: number, isSo: (page: Scrape) => boolean): Promis
 }
 
 export async function coordinatorOf(group: string): Promise<number> {
-  const answer = await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] });
-  return answer.coordinators[0].nodeId;
+  const response = await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] });
+  return response.coordinators[0].nodeId;
 }
 
 /** Runs a command of `millrace` in this process. */

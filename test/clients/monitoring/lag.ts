@@ -89,9 +89,9 @@ test('a leader answers offsets that are out of range, and partitions that it lac
     timestamp: -1n,
     unreadOffsets: [-5n, 3n, 2n ** 62n],
   }));
-  const answer = await client.call(apiKey.ListOffsets, { topics: [{ name: topic, partitions: asked }] }, { node: 1 });
+  const response = await client.call(apiKey.ListOffsets, { topics: [{ name: topic, partitions: asked }] }, { node: 1 });
   assert.deepEqual(
-    answer.topics[0].partitions.map((one) => [one.errorCode, one.offset, (one.unreadTimestamps ?? []).map(Number)]),
+    response.topics[0].partitions.map((one) => [one.errorCode, one.offset, (one.unreadTimestamps ?? []).map(Number)]),
     [
       [0, 10n, [timeOf(0), timeOf(3), unreadTime.none]],
       [errorCode.NOT_LEADER_OR_FOLLOWER, -1n, []],

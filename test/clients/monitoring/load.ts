@@ -11,10 +11,10 @@ test('a broker counts bytes by partition and client from the first question on, 
   ]);
   await using producer = client.producer();
   const send = (partition: number, bytes: number) => producer.send({ topic, partition, value: 'x'.repeat(bytes) });
-  const stored = async (partition: string, least: number): Promise<number> => {
+  const stored = async (partition: string, min: number): Promise<number> => {
     const sizeIn = (page: Awaited<ReturnType<typeof scrapeUntil>>) =>
       page.sum('kafka_log_log_size', { topic, partition });
-    return sizeIn(await scrapeUntil(1, (page) => sizeIn(page) > least));
+    return sizeIn(await scrapeUntil(1, (page) => sizeIn(page) > min));
   };
   await send(0, 5000);
   const uncounted = await stored('0', 5000);

@@ -13,7 +13,7 @@ import { callOnce, TestConnection } from '../../support/clients/test-connection.
 import { eventually } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 
-export const apacheAnswers = join(import.meta.dirname, '../../golden/metrics/telemetry-answers.txt');
+export const apacheResponses = join(import.meta.dirname, '../../golden/metrics/telemetry-answers.txt');
 
 export async function subscribe(port: number, name: string, values: Readonly<Record<string, string>>): Promise<void> {
   const configs = Object.entries(values).map(([key, value]) => ({ name: key, configOperation: 0, value }));
@@ -36,7 +36,7 @@ const pushes: Readonly<Record<string, object>> = {
 };
 
 /** Intervals are so long that no second push is ever due. */
-export async function tellStory(port: number): Promise<string[]> {
+export async function runScenario(port: number): Promise<string[]> {
   const random = new SeededRandom(714);
   const ids = Array.from({ length: 30 }, () => randomUuid(random));
   const among = (from: number, to: number) => `client_instance_id=${ids.slice(from, to).join('|')}`;
@@ -74,22 +74,22 @@ async function actAs(clientInstanceId: string, port: number, steps: readonly str
     // Apache Kafka orders requests by their milliseconds.
     await sleep(3);
     if (step === 'ask') {
-      const answer = await connection.call<GetTelemetrySubscriptionsResponse>(apiKey.GetTelemetrySubscriptions, 0, {
+      const response = await connection.call<GetTelemetrySubscriptionsResponse>(apiKey.GetTelemetrySubscriptions, 0, {
         clientInstanceId,
       });
-      if (answer.errorCode === 0) subscriptionId = answer.subscriptionId;
+      if (response.errorCode === 0) subscriptionId = response.subscriptionId;
       // With several prefixes, their order and so the id depend on Java's hash table.
-      const requestedMetrics = answer.requestedMetrics.toSorted();
-      const fields = { ...answer, requestedMetrics, ...(requestedMetrics.length > 1 && { subscriptionId: 'any' }) };
+      const requestedMetrics = response.requestedMetrics.toSorted();
+      const fields = { ...response, requestedMetrics, ...(requestedMetrics.length > 1 && { subscriptionId: 'any' }) };
       lines.push(`ask: ${JSON.stringify(Object.values(fields))}`);
     } else {
       const request = { clientInstanceId, subscriptionId, metrics, ...pushes[step] };
-      const answer = await connection.call<{ errorCode: number; throttleTimeMs: number }>(
+      const response = await connection.call<{ errorCode: number; throttleTimeMs: number }>(
         apiKey.PushTelemetry,
         0,
         request,
       );
-      lines.push(`${step}: ${errorName(answer.errorCode)} ${answer.throttleTimeMs}`);
+      lines.push(`${step}: ${errorName(response.errorCode)} ${response.throttleTimeMs}`);
     }
   }
   connection.close();
@@ -99,7 +99,7 @@ async function actAs(clientInstanceId: string, port: number, steps: readonly str
 if (import.meta.main) {
   const apache = await startApacheKafka();
   try {
-    writeFileSync(apacheAnswers, `${(await tellStory(apache.port)).join('\n')}\n`);
+    writeFileSync(apacheResponses, `${(await runScenario(apache.port)).join('\n')}\n`);
   } finally {
     await apache.stop();
   }

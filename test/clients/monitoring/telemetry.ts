@@ -10,7 +10,7 @@ import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.t
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { client, cluster, collector, createTopic, scrapeUntil, secrets } from './cluster.ts';
-import { apacheAnswers, subscribe, tellStory } from './telemetry-story.ts';
+import { apacheResponses, runScenario, subscribe } from './telemetry-story.ts';
 
 test('a node exports its metrics over OTLP, says that the collector refuses them, and goes on', async () => {
   const { path, headers, body } = await eventually(() => collector.last.get(2));
@@ -27,8 +27,8 @@ test('a node exports its metrics over OTLP, says that the collector refuses them
   const warnings = () => cluster.node(2).running.lines.filter((line) => /status 503.*could not be exported/.test(line));
   collector.status = 503;
   await until(() => warnings().length > 0);
-  const count = (result: string, least: number) =>
-    scrapeUntil(2, (page) => page.value('millrace_otlp_exports_total', { result })! >= least);
+  const count = (result: string, min: number) =>
+    scrapeUntil(2, (page) => page.value('millrace_otlp_exports_total', { result })! >= min);
   const page = await count('failed', 2);
   collector.status = 200;
   await count('sent', page.value('millrace_otlp_exports_total', { result: 'sent' })! + 1);
@@ -57,7 +57,7 @@ test('the context of a trace in headers reaches consumers unchanged, from anothe
 });
 
 test('requests for client metrics are answered as Apache Kafka answers them', async () => {
-  assert.deepEqual(await tellStory(cluster.portOf(2)), readFileSync(apacheAnswers, 'utf8').trimEnd().split('\n'));
+  assert.deepEqual(await runScenario(cluster.portOf(2)), readFileSync(apacheResponses, 'utf8').trimEnd().split('\n'));
 });
 
 test("the metrics of Java's clients arrive at /metrics and over OTLP, with their changes added up", async (t) => {

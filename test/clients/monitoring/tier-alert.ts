@@ -13,11 +13,11 @@ test('the alert for tiered storage fires while copies fail', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const rules = join(tempDirFor(t), 'rules.yml');
   writeFileSync(rules, rulesFile());
-  const course = [0, 1, 0];
-  const phases = course.map((value) => ({
+  const scenario = [0, 1, 0];
+  const phases = scenario.map((value) => ({
     1: new Scrape(`# TYPE millrace_tier_failing gauge\nmillrace_tier_failing{work="copy"} ${value}\n`),
   }));
-  const expected = course.map((value, at) => ({
+  const expected = scenario.map((value, at) => ({
     expression: 'group(ALERTS{alertstate="firing"}) by (alertname)',
     minute: (at + 1) * phaseMinutes - 1,
     labels: value === 0 ? [] : ['{alertname="MillraceTierFailing"}'],

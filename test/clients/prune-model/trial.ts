@@ -16,9 +16,9 @@ import { runOurs } from '../../support/apache/same-command.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { propertiesText } from '../../support/nodes/millrace.ts';
-import { admin, ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
+import { admin, ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { untilAnswers } from '../../support/nodes/until.ts';
+import { untilResponds } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { formats, isAlwaysKept, serverTopics, subjects, type Thing, topics, users } from './files.ts';
 
@@ -76,7 +76,7 @@ export class PruneTrials {
       'millrace.http.listeners': `http://${address}`,
     };
     const bootstrap = (await TestCluster.start([{ id: 1, properties }], life)).bootstrap();
-    const client = await connect({ bootstrap, logIn: ownLogIn('PLAIN') });
+    const client = await connect({ bootstrap, authenticate: ownAuthentication('PLAIN') });
     life.after(() => client.close());
     const trials = new PruneTrials(client, bootstrap, `http://${admin.username}:${admin.password}@${address}`);
     const asBroker = {
@@ -86,7 +86,7 @@ export class PruneTrials {
     };
     await createRules(client, [{ ...ruleOf('User:broker'), ...asBroker }]);
     // The registry creates `_schemas` for its first subject.
-    await untilAnswers(`http://${address}`);
+    await untilResponds(`http://${address}`);
     await trials.change({ kind: 'subject', name: subjects[0] }, true);
     for (const name of serverTopics.filter((each) => each !== '_schemas')) {
       const configs = name.startsWith('__') ? { 'retention.ms': '-1' } : { 'cleanup.policy': 'compact' };

@@ -142,7 +142,7 @@ longTest(
     const tools = new ApacheTools();
     t.after(() => tools.close());
     const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
-    const read = async (topic: string, most: number) => {
+    const read = async (topic: string, max: number) => {
       const shown = [
         'print.partition=true',
         'print.offset=true',
@@ -151,16 +151,7 @@ longTest(
         'print.value=false',
       ];
       const printed = await tools.output(tool.consoleConsumer, [
-        ...[
-          '--bootstrap-server',
-          cluster.bootstrap(),
-          '--topic',
-          topic,
-          '--group',
-          'java',
-          '--max-messages',
-          `${most}`,
-        ],
+        ...['--bootstrap-server', cluster.bootstrap(), '--topic', topic, '--group', 'java', '--max-messages', `${max}`],
         ...['--from-beginning', '--isolation-level', 'read_committed'],
         ...shown.flatMap((each) => ['--formatter-property', each]),
       ]);

@@ -25,7 +25,7 @@ import { MillraceHere } from '../../support/clients/millrace-here.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
-import { admin, ownLogIn, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
+import { admin, ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -63,7 +63,7 @@ async function start(more: Readonly<Record<string, string>> = {}): Promise<void>
     ...more,
   };
   node = await startMillrace({ properties });
-  client = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN') });
+  client = await connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN') });
 }
 
 async function end(): Promise<void> {
@@ -135,7 +135,7 @@ test('a user without Alter on the cluster can neither restore nor send its reque
   const allowed = { principal: 'User:alice', host: '*', permissionType: 3, patternType: 3 };
   await createRules(client, [{ ...allowed, resourceType: 2, resourceName: '*', operation: 2 }]);
   assert.match(await restore('--topics orders --as hers', 1, 'alice'), /needs the permission Alter on the cluster/);
-  await using hers = await connect({ bootstrap: node.bootstrap, logIn: ownLogIn('PLAIN', alice) });
+  await using hers = await connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN', alice) });
   const restoredTopic = { topicId: zeroUuid, leaderEpoch: 5, nextProducerId: 1n << 40n };
   const topic = { name: 'hers', numPartitions: 1, replicationFactor: 1, configs: [{ name: restoreKey, value: 'x' }] };
   const { topics } = await hers.call(apiKey.CreateTopics, { topics: [{ ...topic, restoredTopic }] });
@@ -324,7 +324,7 @@ test('after a total loss a new node has all of the old one', async () => {
   assert.equal(((await schemas('/subjects/c-value/versions', '"int"')) as { id: number }).id, 3);
   await using _carol = await connect({
     bootstrap: node.bootstrap,
-    logIn: ownLogIn('SCRAM-SHA-256', { username: 'carol', password: 'carol-secret' }),
+    authenticate: ownAuthentication('SCRAM-SHA-256', { username: 'carol', password: 'carol-secret' }),
   });
   await using again = client.producer();
   await again.send({ topic: 'delayed', value: 'next', headers: [{ key: 'millrace.deliver-after', value: '20' }] });

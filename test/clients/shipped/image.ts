@@ -8,7 +8,7 @@ import { type StartContainer, testContainerStarts } from '../container-stories.t
 import { hostsFileText, requireImage, runImage, sharedImage, volumesOf } from './built-image.ts';
 
 /** Node alone takes 116 MB of this. */
-const mostBytes = 145_000_000;
+const maxBytes = 145_000_000;
 
 const start: StartContainer = (t, script, variables) => {
   const image = sharedImage();
@@ -73,7 +73,7 @@ describe('the image', () => {
     const files = globSync(['{etc,opt,usr,var}/**', 'opt/kafka/node_modules/.bin/*'], { cwd: root });
     const bytes = files.reduce((sum, file) => sum + lstatSync(join(root, file)).size, 0);
     t.diagnostic(`${bytes} bytes`);
-    assert.ok(bytes > 100_000_000 && bytes < mostBytes, `${bytes} bytes`);
+    assert.ok(bytes > 100_000_000 && bytes < maxBytes, `${bytes} bytes`);
     const { metadata, components } = JSON.parse(readFileSync(join(root, 'opt/kafka/sbom.cdx.json'), 'utf8'));
     assert.equal(metadata.component.version, manifest.version);
     const names: string[] = components.map(({ name }: { name: string }) => name);

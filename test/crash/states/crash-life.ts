@@ -32,7 +32,7 @@ export interface ExploredLife {
   readonly killed: number;
   readonly steps: number;
   /** The most changes that a crash could have lost at one step. */
-  readonly mostPending: number;
+  readonly maxPending: number;
 }
 
 /** A few states of a life, spread over its steps: what a normal test run looks at. */
@@ -49,10 +49,10 @@ export async function explore<M>(
   const { start, recorded, check, restart } = await life(seed);
   const random = new SeededRandom(seed);
   let states = 0;
-  let mostPending = 0;
+  let maxPending = 0;
   for (const state of crashStates(start, recorded, { ...choices, random })) {
     states++;
-    mostPending = Math.max(mostPending, state.pendingChanges);
+    maxPending = Math.max(maxPending, state.pendingChanges);
     try {
       await check(state);
     } catch (error) {
@@ -73,5 +73,5 @@ export async function explore<M>(
     }
   }
   const steps = recorded.filter((entry) => entry.kind !== 'mark').length;
-  return { states, killed, steps, mostPending };
+  return { states, killed, steps, maxPending };
 }

@@ -240,15 +240,15 @@ async function check(state: CrashState<LogMark>, appended: readonly Appended[]):
 async function checkRecords(log: PartitionLog, appended: readonly Appended[]): Promise<void> {
   let index = appended.findIndex((batch) => batch.endOffset > log.logStartOffset);
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    const answer = await readFrom(log, offset);
-    assert.ok(answer !== 'out-of-range' && answer.nextOffset > offset, `nothing at ${offset}`);
-    for (let at = 0; at < answer.bytes.length; ) {
-      const size = batchSizeBytes(answer.bytes, at);
-      const found = answer.bytes.subarray(at, at + size);
+    const response = await readFrom(log, offset);
+    assert.ok(response !== 'out-of-range' && response.nextOffset > offset, `nothing at ${offset}`);
+    for (let at = 0; at < response.bytes.length; ) {
+      const size = batchSizeBytes(response.bytes, at);
+      const found = response.bytes.subarray(at, at + size);
       assert.ok(Buffer.from(appended[index]!.bytes).equals(found), `not what was at ${offset}`);
       offset = appended[index++]!.endOffset;
       at += size;
     }
-    assert.equal(answer.nextOffset, offset);
+    assert.equal(response.nextOffset, offset);
   }
 }

@@ -175,17 +175,17 @@ async function checkRecords(
     assert.ok(isRightStart, `t-${partition} starts at ${logStartOffset}`);
     const lastEnd = ends === undefined ? logEndOffset : logEndOffset - 2;
     for (let offset = logStartOffset; offset < lastEnd; ) {
-      const answer = await readFrom(log, offset);
-      assert.ok(answer !== 'out-of-range' && answer.nextOffset > offset, `nothing at ${offset}`);
-      for (let at = 0; at < answer.bytes.length; at += batchSizeBytes(answer.bytes, at)) {
-        const base = batchBaseOffset(answer.bytes, at);
+      const response = await readFrom(log, offset);
+      assert.ok(response !== 'out-of-range' && response.nextOffset > offset, `nothing at ${offset}`);
+      for (let at = 0; at < response.bytes.length; at += batchSizeBytes(response.bytes, at)) {
+        const base = batchBaseOffset(response.bytes, at);
         if (base >= lastEnd) break;
-        const batch = Buffer.from(answer.bytes.subarray(at, at + batchSizeBytes(answer.bytes, at)));
+        const batch = Buffer.from(response.bytes.subarray(at, at + batchSizeBytes(response.bytes, at)));
         const late = after?.[partition];
         const sent = late?.offset === base ? late.bytes : appended[partition]![base]!;
         assert.ok(batch.equals(sent), `t-${partition}: not what was at ${base}`);
       }
-      offset = answer.nextOffset;
+      offset = response.nextOffset;
     }
   }
 }

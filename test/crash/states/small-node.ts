@@ -176,15 +176,15 @@ export class SmallNode {
 
   /** Appends as a produce does; the batch's offset. */
   append(topic: string, partition: number, bytes: Uint8Array): number {
-    let answer: { code: number; offset: number } | null = null;
-    const sink = appendSink((_tag, code, offset) => void (answer = { code, offset }));
+    let response: { code: number; offset: number } | null = null;
+    const sink = appendSink((_tag, code, offset) => void (response = { code, offset }));
     const row = this.#row(topic, partition);
     const generation = this.#metadata.partitions.topicGeneration(row);
     this.#replicas.append(row, generation, new Append(bytes, 0, bytes.length, -1, sink, 0));
     for (const submittable of this.#unsubmitted) submittable.submit();
     this.#unsubmitted.clear();
-    assert.notEqual(answer, null, 'a disk that answers at once is done at once');
-    const { code, offset } = answer!;
+    assert.notEqual(response, null, 'a disk that answers at once is done at once');
+    const { code, offset } = response!;
     assert.equal(code, 0, `append to ${topic}-${partition}: error ${code}`);
     return offset;
   }

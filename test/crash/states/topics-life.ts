@@ -178,12 +178,12 @@ async function recordsOf(node: SmallNode, topic: SmallTopic, partition: number):
   const { logStartOffset, logEndOffset } = log;
   const batches: Buffer[] = [];
   for (let offset = logStartOffset; offset < logEndOffset; ) {
-    const answer = await readFrom(log, offset);
-    assert.ok(answer !== 'out-of-range' && answer.nextOffset > offset, `nothing at ${offset}`);
-    for (let at = 0; at < answer.bytes.length; at += batchSizeBytes(answer.bytes, at)) {
-      batches.push(Buffer.from(answer.bytes.subarray(at, at + batchSizeBytes(answer.bytes, at))));
+    const response = await readFrom(log, offset);
+    assert.ok(response !== 'out-of-range' && response.nextOffset > offset, `nothing at ${offset}`);
+    for (let at = 0; at < response.bytes.length; at += batchSizeBytes(response.bytes, at)) {
+      batches.push(Buffer.from(response.bytes.subarray(at, at + batchSizeBytes(response.bytes, at))));
     }
-    offset = answer.nextOffset;
+    offset = response.nextOffset;
   }
   return { startOffset: logStartOffset, endOffset: logEndOffset, batches };
 }

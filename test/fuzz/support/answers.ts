@@ -55,22 +55,22 @@ function commitBytes({ groupId = '', topics = [] }: Commit = {}): number {
 }
 
 /** Error codes anywhere in an answer are Kafka's, and one that says "unknown" says what, or there is a known `cause`. */
-export function checkErrorCodes(answer: unknown, what: string, cause: string | undefined): void {
-  if (Array.isArray(answer)) {
-    for (const one of answer) if (typeof one === 'object') checkErrorCodes(one, what, cause);
+export function checkErrorCodes(response: unknown, what: string, cause: string | undefined): void {
+  if (Array.isArray(response)) {
+    for (const one of response) if (typeof one === 'object') checkErrorCodes(one, what, cause);
     return;
   }
-  if (answer === null || typeof answer !== 'object' || answer instanceof Uint8Array) return;
-  for (const [name, value] of Object.entries(answer)) {
-    if (name === 'errorCode' || name === 'partitionErrorCode') checkCode(value as number, answer, what, cause);
+  if (response === null || typeof response !== 'object' || response instanceof Uint8Array) return;
+  for (const [name, value] of Object.entries(response)) {
+    if (name === 'errorCode' || name === 'partitionErrorCode') checkCode(value as number, response, what, cause);
     else if (typeof value === 'object') checkErrorCodes(value, what, cause);
   }
 }
 
-function checkCode(code: number, answer: object, what: string, cause: string | undefined): void {
+function checkCode(code: number, response: object, what: string, cause: string | undefined): void {
   if (!codes.has(code)) throw new FuzzFailure(`${what}: ${code} is no error code of Kafka`);
   if (code !== errorCode.UNKNOWN_SERVER_ERROR || cause !== undefined) return;
-  const { errorMessage } = answer as { errorMessage?: string | null };
+  const { errorMessage } = response as { errorMessage?: string | null };
   if (errorMessage === undefined || errorMessage === null || errorMessage === '') {
     throw new FuzzFailure(`${what}: UNKNOWN_SERVER_ERROR, and no word of why`);
   }

@@ -88,7 +88,7 @@ const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment
 /** The quorum that the controller's listener is part of. It has a log of its own: the controller's is in memory. */
 async function startQuorum(): Promise<TestNode> {
   // Requests make it believe that there are others; none of them answers.
-  const send = (correlation: number): void => void setImmediate(() => node.driver.unanswered(correlation));
+  const send = (correlation: number): void => void setImmediate(() => node.driver.pending(correlation));
   const node: TestNode = await openNode(new SimulatedDisk(), { staticVoters: [testVoter()], send });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
@@ -344,13 +344,13 @@ export class FuzzNode {
     const [requests, responses] = await Promise.all([row.loadRequest(), row.loadResponse()]);
     const writer = new Writer();
     requests.encode(writer, request, version);
-    let answer: Uint8Array | null | undefined;
+    let response: Uint8Array | null | undefined;
     this.controller.handle(apiKey, version, writer.toBytes(), { ...origin, isOwnBroker: true }, (body) => {
-      answer = body;
+      response = body;
     });
-    await this.settle(() => answer !== undefined, 200);
-    assert.ok(answer !== undefined && answer !== null, `no answer to api ${apiKey}`);
-    return responses.decode(new Reader(answer), version);
+    await this.settle(() => response !== undefined, 200);
+    assert.ok(response !== undefined && response !== null, `no answer to api ${apiKey}`);
+    return responses.decode(new Reader(response), version);
   }
 }
 

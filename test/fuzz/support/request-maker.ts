@@ -46,14 +46,14 @@ const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 const toBeBroken = 'A'.repeat(12_000);
 const longest = { few: 4, many: 300 } as const;
 const groupIds = ['readers', 'g0', 'g1'];
-const mostMembers = 12;
+const maxMembers = 12;
 /** Members join, sync and commit only where these are as others in their group say them. */
 const protocolName = 'range';
 const groupWords: Readonly<Record<string, string>> = { protocoltype: 'consumer', protocolname: protocolName };
 
 /** `members` with one more, and without those that were met long ago. */
 export function withMember(members: readonly KnownMember[], member: KnownMember): readonly KnownMember[] {
-  return [...members.filter(({ memberId }) => memberId !== member.memberId), member].slice(-mostMembers);
+  return [...members.filter(({ memberId }) => memberId !== member.memberId), member].slice(-maxMembers);
 }
 
 /** Breaks the texts of an encoded request that are made to be; null where there are none. */
@@ -213,28 +213,16 @@ export class RequestMaker {
 
   #integer(field: Field): number | bigint {
     const value = this.#isWild() ? this.#absurdInteger(field.type) : this.#likelyInteger(field.name.toLowerCase());
-    const [least, greatest] = integerRanges[field.type]!;
-    const within = value < least ? least : value > greatest ? greatest : value;
+    const [min, greatest] = integerRanges[field.type]!;
+    const within = value < min ? min : value > greatest ? greatest : value;
     return field.type === 'int64' ? within : Number(within);
   }
 
   #absurdInteger(type: string): bigint {
-    const [least, greatest] = integerRanges[type]!;
+    const [min, greatest] = integerRanges[type]!;
     const random = this.#random;
     const random48 = BigInt(random.below(2 ** 30)) * BigInt(2 ** 18);
-    return pick(random, [
-      least,
-      least + 1n,
-      greatest,
-      greatest - 1n,
-      -1n,
-      0n,
-      -2n,
-      -3n,
-      random48,
-      -random48,
-      1n << 31n,
-    ]);
+    return pick(random, [min, min + 1n, greatest, greatest - 1n, -1n, 0n, -2n, -3n, random48, -random48, 1n << 31n]);
   }
 
   #likelyInteger(name: string): bigint {

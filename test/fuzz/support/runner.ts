@@ -12,7 +12,7 @@ export interface RunOptions {
   readonly seed: number;
   readonly cases: number;
   /** Failures after which a target is given up. */
-  readonly mostFailures: number;
+  readonly maxFailures: number;
   /** Called after every round. */
   readonly progress?: (target: FuzzTarget, cases: number) => void;
 }
@@ -24,12 +24,12 @@ export function shareOut(targets: readonly FuzzTarget[], cases: number): Map<Fuz
 }
 
 export async function runTarget(target: FuzzTarget, options: RunOptions): Promise<TargetReport> {
-  const { seed, cases, mostFailures } = options;
+  const { seed, cases, maxFailures } = options;
   const startedMs = performance.now();
   const failures: string[] = [];
   let decoded = 0;
   let done = 0;
-  for (let round = 0; done < cases && failures.length < mostFailures; round++) {
+  for (let round = 0; done < cases && failures.length < maxFailures; round++) {
     const wanted = Math.min(target.casesPerRound, cases - done);
     const outcome = await runRound(target, seed, round, wanted);
     done += outcome.cases;

@@ -45,10 +45,10 @@ async function call(
   const row = apiRow(key)!;
   const [request, response] = await Promise.all([row.loadRequest(), row.loadResponse()]);
   client.send(withSize(requestOf(row, version, 1, encodeBody(request, message, version))));
-  const answers: Uint8Array[] = [];
-  await node.settle(() => answers.push(...client.answers()) > 0 || client.isDestroyed, 100);
-  if (answers.length !== 1) throw new FuzzFailure(`a normal request of ${row.name} is not answered`);
-  const reader = new Reader(answers[0]!, 4);
+  const responses: Uint8Array[] = [];
+  await node.settle(() => responses.push(...client.respondsTo()) > 0 || client.isDestroyed, 100);
+  if (responses.length !== 1) throw new FuzzFailure(`a normal request of ${row.name} is not answered`);
+  const reader = new Reader(responses[0]!, 4);
   if (row.responseHeaderVersion(version) === 1) reader.skipTags();
   return response.decode(reader, version);
 }

@@ -53,10 +53,10 @@ async function use(log: PartitionLog): Promise<void> {
   let reads = 0;
   while (offset < log.logEndOffset) {
     assert.ok(++reads < 200, 'reading goes on without end');
-    const answer = await readFrom(log, offset, 500);
-    if (answer === 'out-of-range' || answer.bytes.length === 0) break;
-    assert.ok(answer.nextOffset > offset);
-    offset = answer.nextOffset;
+    const response = await readFrom(log, offset, 500);
+    if (response === 'out-of-range' || response.bytes.length === 0) break;
+    assert.ok(response.nextOffset > offset);
+    offset = response.nextOffset;
   }
   for (const timestampMs of [0, 1_000_005, -3]) {
     await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));

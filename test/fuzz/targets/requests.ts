@@ -34,7 +34,7 @@ import { type CaseOutcome, FuzzFailure, type FuzzRound, type FuzzTarget, hex } f
 type ListenerName = 'broker' | 'controller';
 
 const casesPerCheck = 100;
-const mostAtOnce = 9;
+const maxConcurrent = 9;
 const betweenChecksMs = 60_000;
 /** A wait that is shorter is waited for; a longer one ends when its client goes. */
 const longestWaitMs = 5000;
@@ -97,7 +97,7 @@ class RequestRound implements FuzzRound {
     if (this.client === undefined || this.client.isDestroyed || random.oneIn(50)) this.reconnect(random);
     const kind = pickWeighted(random, { made: 60, recorded: 12, header: 5, size: 3, rubbish: 2, many: 10, cut: 8 });
     if (kind === 'size') return this.lieAboutSize(random);
-    const count = kind === 'many' ? 2 + random.below(mostAtOnce - 1) : 1;
+    const count = kind === 'many' ? 2 + random.below(maxConcurrent - 1) : 1;
     const sent = Array.from({ length: count }, () => this.frameOf(kind, random));
     const bytes = Buffer.concat(sent.map(({ frame }) => withSize(frame)));
     if (kind === 'cut') await this.cutShort(bytes, random);
@@ -172,7 +172,7 @@ class RequestRound implements FuzzRound {
   private reconnect(random: SeededRandom): void {
     if (this.client !== undefined && !this.client.isDestroyed) this.client.close();
     this.client = this.listenerName === 'broker' ? this.node.connect(random.below(2)) : this.node.connectToController();
-    this.client.answers();
+    this.client.respondsTo();
   }
 
   /** False: it was given up, for the client was not read from. */
@@ -180,7 +180,7 @@ class RequestRound implements FuzzRound {
     const pieceBytes = random.oneIn(3) ? 1 + random.below(64) : bytes.length;
     for (let at = 0; at < bytes.length && !client.isDestroyed; ) {
       // What is in flight may be fetches that wait one after the other.
-      for (let rounds = mostAtOnce; rounds > 0 && client.isPaused && !client.isDestroyed; rounds--) {
+      for (let rounds = maxConcurrent; rounds > 0 && client.isPaused && !client.isDestroyed; rounds--) {
         await this.waitOut(() => !client.isPaused || client.isDestroyed);
       }
       if (client.isPaused) {
@@ -196,10 +196,10 @@ class RequestRound implements FuzzRound {
   private async exchange(sent: readonly Sent[], bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const waiting = sent.filter((one) => !isSilent(one));
-    const answers: Uint8Array[] = [];
+    const responses: Uint8Array[] = [];
     const isDone = (): boolean => {
-      answers.push(...client.answers());
-      return client.isDestroyed || answers.length >= waiting.length;
+      responses.push(...client.respondsTo());
+      return client.isDestroyed || responses.length >= waiting.length;
     };
     const isDelivered = await this.deliver(client, bytes, random);
     await this.node.settle(isDone);
@@ -210,8 +210,8 @@ class RequestRound implements FuzzRound {
       const wants = sent.map(({ frame }) => hex(frame.subarray(0, 4000))).join(' ');
       throw new FuzzFailure(`no answer and no end of the connection: ${wants}`);
     }
-    for (const [index, answer] of answers.entries()) this.checkAnswer(waiting[index]!, answer);
-    const refused = waiting[answers.length];
+    for (const [index, response] of responses.entries()) this.checkResponse(waiting[index]!, response);
+    const refused = waiting[responses.length];
     // A produce of an earlier case, to which there is no answer, may have failed meanwhile.
     const isSilentFailure = this.node.closedFor === 'a produce with acks=0 failed';
     if (refused?.read?.canBeWritten === true && !mayBeRefused(sent) && !isSilentFailure && !isGivenUp) {
@@ -227,15 +227,15 @@ class RequestRound implements FuzzRound {
     await this.node.settle(isDone, 30);
   }
 
-  private checkAnswer({ api, version, correlationId, frame, read }: Sent, answer: Uint8Array): void {
+  private checkResponse({ api, version, correlationId, frame, read }: Sent, response: Uint8Array): void {
     const what = `the answer to ${hex(frame.subarray(0, 4000))}`;
     if (api === undefined) throw new FuzzFailure(`${what}: there is no such api`);
-    const reader = new Reader(answer);
+    const reader = new Reader(response);
     if (reader.int32() !== correlationId) throw new FuzzFailure(`${what} has another correlation id`);
     const isTooNew = api.row.key === apiKey.ApiVersions && (version < api.minVersion || version > api.maxVersion);
     const readable = isTooNew ? 0 : version;
     if (api.row.responseHeaderVersion(readable) === 1) reader.skipTags();
-    const body = answer.subarray(reader.position);
+    const body = response.subarray(reader.position);
     const cause = unknownErrorCause(api.row.key, read?.message);
     const said = readAndCompare(api.response, body, readable, 'answer')?.message;
     checkErrorCodes(said, what, cause);
@@ -317,12 +317,12 @@ class RequestRound implements FuzzRound {
         body,
       ]),
     );
-    const answers: Uint8Array[] = [];
-    await this.node.settle(() => answers.push(...client.answers()) > 0, 100);
+    const responses: Uint8Array[] = [];
+    await this.node.settle(() => responses.push(...client.respondsTo()) > 0, 100);
     client.close();
-    if (answers.length !== 1) throw new FuzzFailure('ApiVersions is not answered');
+    if (responses.length !== 1) throw new FuzzFailure('ApiVersions is not answered');
     const { decodeApiVersionsResponse } = await import('#engine/protocol/generated/api-versions-response.js');
-    return servedApis(decodeApiVersionsResponse(new Reader(answers[0]!, 4), 3) as ApiVersionsResponse);
+    return servedApis(decodeApiVersionsResponse(new Reader(responses[0]!, 4), 3) as ApiVersionsResponse);
   }
 }
 

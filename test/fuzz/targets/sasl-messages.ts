@@ -71,7 +71,7 @@ const jaas = 'a.PlainLoginModule required username="alice" password=\'x y\' user
  * The server's last step, and whether it could read the first message: SCRAM goes on with a damaged one, which it always
  * refuses.
  */
-async function logIn(random: SeededRandom): Promise<{ readonly last: SaslStep; readonly wasRead: boolean }> {
+async function login(random: SeededRandom): Promise<{ readonly last: SaslStep; readonly wasRead: boolean }> {
   const { server: start, messages } = pick(random, kinds);
   const [whole] = await messages();
   const isWhole = random.oneIn(3);
@@ -100,7 +100,7 @@ export const saslMessagesTarget: FuzzTarget = {
   begin: () => ({
     async run(random) {
       if (random.oneIn(4)) return { decoded: readsJaas(random.oneIn(2) ? jaas : damageText(jaas, words, random)) };
-      const { last, wasRead } = await logIn(random);
+      const { last, wasRead } = await login(random);
       if (last.kind === 'refused' && last.reason.includes(password)) throw new FuzzFailure('a refusal names a secret');
       return { decoded: wasRead };
     },

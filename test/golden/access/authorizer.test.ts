@@ -7,7 +7,7 @@ import { type AclOperation, type AclResource, aclOperation, aclResource } from '
 import { Authorizer } from '../../../engine/security/authorizer.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
-import { type AccessQuestion, randomQuestion, randomRule, userAt } from '../../support/samples/random-rules.ts';
+import { type AccessRequest, randomRequest, randomRule, userAt } from '../../support/samples/random-rules.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 
 const sets = byLength(3000, 100_000);
@@ -16,14 +16,14 @@ const seed = Number(process.env.MILLRACE_SEED ?? 18);
 interface Case {
   readonly everyone: boolean;
   readonly rules: readonly AccessRule[];
-  readonly questions: readonly AccessQuestion[];
+  readonly requests: readonly AccessRequest[];
 }
 
 function randomCase(random: SeededRandom): Case {
   return {
     everyone: random.oneIn(2),
     rules: distinct(Array.from({ length: random.below(9) }, (_, index) => randomRule(random, String(index)))),
-    questions: Array.from({ length: 8 }, () => randomQuestion(random)),
+    requests: Array.from({ length: 8 }, () => randomRequest(random)),
   };
 }
 
@@ -32,23 +32,23 @@ function distinct(rules: readonly AccessRule[]): AccessRule[] {
   return [...new Map(rules.map((rule) => [contentOf(rule), rule])).values()];
 }
 
-function lineOf({ everyone, rules, questions }: Case): string {
+function lineOf({ everyone, rules, requests }: Case): string {
   const ruleTexts = rules.map(({ id: _id, ...rule }) => Object.values(rule).join(' '));
-  const questionTexts = questions.map((question) =>
-    Object.values(question)
+  const requestTexts = requests.map((request) =>
+    Object.values(request)
       .filter((value) => value !== null)
       .join(' '),
   );
-  return `${everyone ? 1 : 0}|${ruleTexts.join(';')}|${questionTexts.join(';')}`;
+  return `${everyone ? 1 : 0}|${ruleTexts.join(';')}|${requestTexts.join(';')}`;
 }
 
 const operationNames = new Map(Object.entries(aclOperation).map(([name, code]) => [code, name as AclOperation]));
 const resourceNames = new Map(Object.entries(aclResource).map(([name, code]) => [code, name as AclResource]));
 
-function ours({ everyone, rules, questions }: Case): string {
+function ours({ everyone, rules, requests }: Case): string {
   const authorizer = new Authorizer({ superUsers: new Set(['User:root']), allowsWithoutRule: everyone });
   authorizer.apply({ all: true, set: rules, removed: [] });
-  return questions
+  return requests
     .map(({ user, host, operation: code, resourceType, name }) => {
       const operation = operationNames.get(code as never)!;
       const resource = resourceNames.get(resourceType as never)!;
@@ -69,13 +69,13 @@ test(`the authorizer decides like Apache Kafka's on ${sets} random sets of rules
     input: `${lines.join('\n')}\n`,
   });
   assert.equal(code, 0, stderr.slice(-4000));
-  const answers = stdout.split('\n').filter((line) => /^[01]+$/.test(line));
-  assert.equal(answers.length, sets);
+  const responses = stdout.split('\n').filter((line) => /^[01]+$/.test(line));
+  assert.equal(responses.length, sets);
   const differing = cases.flatMap((each, index) => {
     const own = ours(each);
-    return own === answers[index] ? [] : [`${lines[index]}\n  Apache Kafka: ${answers[index]}, here: ${own}`];
+    return own === responses[index] ? [] : [`${lines[index]}\n  Apache Kafka: ${responses[index]}, here: ${own}`];
   });
   assert.equal(differing.slice(0, 3).join('\n'), '');
-  const both = answers.join('');
+  const both = responses.join('');
   assert.ok(both.includes('0') && both.includes('1'));
 });

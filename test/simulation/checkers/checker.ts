@@ -23,7 +23,7 @@ export interface Checker {
   /** A message leaves the node: others may rest on it. */
   sent?(node: Observed, message: RaftRequest | RaftResponse): void;
   /** The same for an answer, with what was asked. */
-  answered?(node: Observed, request: RaftRequest, response: RaftResponse): void;
+  onResponse?(node: Observed, request: RaftRequest, response: RaftResponse): void;
   appended?(node: Observed, entries: readonly ShadowEntry[]): void;
   /** These are gone from the log's end, as the leader of `inEpoch` has it. */
   truncated?(node: Observed, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void;
@@ -42,7 +42,7 @@ export interface Checker {
   /** A static member has left for a restart with these partitions. Its session lasts at least until `untilMs`. */
   restarts?(member: GroupMember, partitions: readonly number[], atMs: number, untilMs: number): void;
   commitSent?(commit: GroupCommit): void;
-  commitAnswered?(commit: GroupCommit, outcome: CommitOutcome, atMs: number): void;
+  onCommitResponse?(commit: GroupCommit, outcome: CommitOutcome, atMs: number): void;
   offsetsRead?(read: OffsetsRead, atMs: number): void;
   /** Every node has caught up and the run is over. */
   finished?(images: readonly MetadataImage[]): void;

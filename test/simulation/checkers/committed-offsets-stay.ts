@@ -24,7 +24,7 @@ export class CommittedOffsetsStay implements Checker {
     }
   }
 
-  commitAnswered({ member, offsets }: GroupCommit, outcome: CommitOutcome, atMs: number): void {
+  onCommitResponse({ member, offsets }: GroupCommit, outcome: CommitOutcome, atMs: number): void {
     for (const [partition, offset] of offsets) {
       const known = this.#of(member.groupId, partition).get(offset)!;
       if (outcome === 'acknowledged') known.committedMs = Math.min(known.committedMs, atMs);

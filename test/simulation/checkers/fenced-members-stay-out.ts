@@ -30,7 +30,7 @@ export class FencedMembersStayOut implements Checker {
     }
   }
 
-  commitAnswered(commit: GroupCommit, outcome: CommitOutcome): void {
+  onCommitResponse(commit: GroupCommit, outcome: CommitOutcome): void {
     const reason = this.#late.get(commit);
     if (outcome !== 'acknowledged' || reason === undefined) return;
     const { groupId, memberId, generation } = commit.member;

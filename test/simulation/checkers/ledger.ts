@@ -7,7 +7,7 @@ export type Outcome = 'open' | 'committed' | 'aborted' | 'maybe';
 export interface Begun {
   readonly transactionalId: string;
   readonly sentMs: number;
-  readonly answeredMs: number;
+  readonly respondedMs: number;
 }
 
 interface Written {
@@ -83,7 +83,7 @@ export class Ledger {
     if (outcome !== 'committed') return;
     const { by, commitSentMs, serial } = attempt;
     for (const other of this.#begun.get(by.transactionalId) ?? []) {
-      if (other.sentMs <= by.answeredMs || other.answeredMs >= commitSentMs) continue;
+      if (other.sentMs <= by.respondedMs || other.respondedMs >= commitSentMs) continue;
       const detail = `${nameOf(serial)} of ${by.transactionalId} is committed, and another client had begun before`;
       throw new InvariantViolated('fenced producers stay out', detail);
     }

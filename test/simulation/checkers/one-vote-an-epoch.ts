@@ -5,7 +5,7 @@ import { type Checker, InvariantViolated, nameOf, type Observed } from './checke
 export class OneVoteAnEpoch implements Checker {
   readonly #votes = new Map<string, number>();
 
-  answered(node: Observed, request: RaftRequest, response: RaftResponse): void {
+  onResponse(node: Observed, request: RaftRequest, response: RaftResponse): void {
     if (request.kind !== 'vote' || response.kind !== 'vote' || request.preVote || !response.granted) return;
     this.#vote(node, request.epoch, request.candidate.id);
   }

@@ -165,7 +165,7 @@ export class SimulatedNode {
     this.#watch = watch;
     if (wire !== null) this.#network.listen(life, controllerPort, (transport) => wire!.accept(transport));
     const ask: Ask =
-      wire?.toController.ask ?? ((apiKey, request, answered) => this.#ask(life, clock, apiKey, request, answered));
+      wire?.toController.ask ?? ((apiKey, request, onResponse) => this.#ask(life, clock, apiKey, request, onResponse));
     const shared = { nodeId: this.id, clock, random, logger, ask };
     if (this.isBroker) this.#register(shared, quorum, data, hosts);
     else this.#controllerPart = new ControllerPart(shared);
@@ -266,7 +266,7 @@ export class SimulatedNode {
       threads: this.#setup.handoffs && this.#drawThreads(life),
       connect: (host, port, events, connected) =>
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
-      forward: (message, answered) => wire.toController.forward(message, answered),
+      forward: (message, onResponse) => wire.toController.forward(message, onResponse),
       reporter:
         this.#setup.hasDamage === true
           ? {
@@ -365,9 +365,9 @@ export class SimulatedNode {
       target,
       (_, reply) =>
         this.#nodeOf(target).#receive(request, (response) => {
-          reply(() => driver.answered(correlation, response));
+          reply(() => driver.onResponse(correlation, response));
         }),
-      () => driver.unanswered(correlation),
+      () => driver.pending(correlation),
     );
   }
 
@@ -381,7 +381,7 @@ export class SimulatedNode {
         if (request.kind === 'vote' && response.kind === 'vote' && !response.granted) {
           coverage.count(request.preVote ? 'pre-vote refused' : 'vote refused');
         }
-        checkers.tell((checker) => checker.answered?.(observed, request, response));
+        checkers.tell((checker) => checker.onResponse?.(observed, request, response));
         this.#tellSent(response);
         reply(response);
       },
@@ -426,18 +426,18 @@ export class SimulatedNode {
     respond: RespondWithBody,
   ): void {
     const leaderId = this.quorum?.driver.leaderId() ?? -1;
-    let isAnswered = false;
-    const once: RespondWithBody = (answer) => {
-      if (isAnswered) return;
-      isAnswered = true;
-      respond(answer);
+    let hasResponse = false;
+    const once: RespondWithBody = (response) => {
+      if (hasResponse) return;
+      hasResponse = true;
+      respond(response);
     };
     clock.schedule(leaderId < 0 ? 20 : askTimeoutMs, () => once(null));
     if (leaderId < 0) return;
     const bytes = body.slice();
     const ask = (_: ProcessLife, reply: (arrive: () => void) => void): void =>
-      this.#nodeOf(leaderId).handle(apiKey, version, bytes, this.id === leaderId, (answer) =>
-        reply(() => once(answer)),
+      this.#nodeOf(leaderId).handle(apiKey, version, bytes, this.id === leaderId, (response) =>
+        reply(() => once(response)),
       );
     this.#network.call(life, leaderId, ask, () => once(null));
   }

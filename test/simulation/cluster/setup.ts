@@ -232,13 +232,13 @@ function withGroups(setup: Setup, random: SeededRandom): Setup {
 }
 
 /** Some controllers, or all, are no brokers; where too few brokers are left, there are more nodes. */
-function withRoles(setup: Setup, random: SeededRandom, leastBrokers: number): Setup {
+function withRoles(setup: Setup, random: SeededRandom, minBrokers: number): Setup {
   const { voters, observers } = setup;
   const isWhole = random.oneIn(2);
   const controllersOnly = voters.filter(() => isWhole || random.oneIn(2));
   const brokerCount = voters.length - controllersOnly.length + observers.length;
   const firstNew = voters.length + observers.length + 1;
-  const more = Array.from({ length: Math.max(0, leastBrokers - brokerCount) }, (_, index) => firstNew + index);
+  const more = Array.from({ length: Math.max(0, minBrokers - brokerCount) }, (_, index) => firstNew + index);
   return { ...setup, controllersOnly, observers: [...observers, ...more] };
 }
 

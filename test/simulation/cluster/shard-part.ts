@@ -41,7 +41,7 @@ export interface ShardEnvironment {
   readonly threads: ThreadOptions | undefined;
   connect(host: string, port: number, events: TransportEvents, connected: () => void): Transport;
   /** A request that the shard passes on to the active controller. */
-  forward(message: ForwardMessage, answered: (body: Uint8Array | null) => void): void;
+  forward(message: ForwardMessage, onResponse: (body: Uint8Array | null) => void): void;
   published(offset: number): void;
   /** Only where logs are damaged does the broker report directories to the controller. */
   readonly reporter: Pick<DirectoryAssignmentsOptions, 'brokerEpoch' | 'send'> | undefined;

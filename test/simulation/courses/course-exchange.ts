@@ -5,7 +5,7 @@ import type { ExchangePort } from '../../../engine/broker/request.ts';
 const headBytes = 8;
 
 /** One request, with its body and its outcome. */
-export class CourseExchange implements ExchangePort {
+export class ScenarioExchange implements ExchangePort {
   readonly bytes: Uint8Array;
   readonly chunk = -1;
   readonly start = 0;
@@ -15,18 +15,18 @@ export class CourseExchange implements ExchangePort {
   readonly isGone = false;
   overlapsKey = -1;
   isOfReplica = false;
-  readonly #answered: (body: Uint8Array | null) => void;
+  readonly #onResponse: (body: Uint8Array | null) => void;
 
-  constructor(bytes: Uint8Array, answered: (body: Uint8Array | null) => void) {
+  constructor(bytes: Uint8Array, onResponse: (body: Uint8Array | null) => void) {
     this.bytes = bytes;
     this.end = bytes.length;
-    this.#answered = answered;
+    this.#onResponse = onResponse;
   }
 
-  answer(parts: readonly Sendable[], releases?: Releases): void {
+  respond(parts: readonly Sendable[], releases?: Releases): void {
     const frame = Buffer.concat(parts as readonly Uint8Array[]);
     for (const release of releases ?? []) release?.();
-    this.#answered(frame.subarray(headBytes));
+    this.#onResponse(frame.subarray(headBytes));
   }
 
   abort(reason: string): void {

@@ -4,22 +4,22 @@ import { Writer } from '../../../engine/protocol/writer.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import type { Scheduler } from '../world/scheduler.ts';
-import type { CourseNode } from './course-node.ts';
+import type { ScenarioNode } from './course-node.ts';
 import type { CallBroker } from './course-services.ts';
 
 const brokersWaitMs = 1_000;
 
 /** Carries requests between processes. Requests and answers may be late or lost; then the sender gets no answer. */
-export class CourseNetwork {
+export class ScenarioNetwork {
   /** One of this many messages is lost; 0 for none. */
   lossOneIn = 0;
   /** Machines that are cut off from all others. */
   readonly cut = new Set<number>();
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
-  readonly #nodeOf: (id: number) => CourseNode;
+  readonly #nodeOf: (id: number) => ScenarioNode;
 
-  constructor(scheduler: Scheduler, random: SeededRandom, nodeOf: (id: number) => CourseNode) {
+  constructor(scheduler: Scheduler, random: SeededRandom, nodeOf: (id: number) => ScenarioNode) {
     this.#scheduler = scheduler;
     this.#random = random;
     this.#nodeOf = nodeOf;
@@ -32,14 +32,14 @@ export class CourseNetwork {
     [key, version]: readonly [key: number, version: number],
     body: Uint8Array,
     timeoutMs: number,
-    answered: (answer: Uint8Array | null) => void,
+    onResponse: (response: Uint8Array | null) => void,
   ): void {
     let isOver = false;
-    const once = (answer: Uint8Array | null): void => {
+    const once = (response: Uint8Array | null): void => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
-      from.enter(() => answered(answer));
+      from.enter(() => onResponse(response));
     };
     const timer = this.#scheduler.after(timeoutMs, () => once(null));
     this.#carry(from.nodeId, to, () => {
@@ -47,19 +47,19 @@ export class CourseNetwork {
       // The machine refuses the connection, because the process is gone.
       if (!node.life.isAlive) this.#carry(to, from.nodeId, () => once(null));
       node.life.enter(() =>
-        node.handle(key, version, body, (answer) => this.#carry(to, from.nodeId, () => once(answer))),
+        node.handle(key, version, body, (response) => this.#carry(to, from.nodeId, () => once(response))),
       );
     });
   }
 
   /** Calls of one broker to others. */
   callsOf(from: ProcessLife): CallBroker {
-    return (to, codecs, request, answered) => {
+    return (to, codecs, request, onResponse) => {
       const version = codecs.highestVersion;
       const writer = new Writer();
       codecs.encode(writer, request, version);
-      this.send(from, to, [codecs.apiKey, version], writer.toBytes(), brokersWaitMs, (answer) => {
-        answered(answer === null ? null : codecs.decode(bodyOf(codecs.apiKey, version, answer), version));
+      this.send(from, to, [codecs.apiKey, version], writer.toBytes(), brokersWaitMs, (response) => {
+        onResponse(response === null ? null : codecs.decode(bodyOf(codecs.apiKey, version, response), version));
       });
     };
   }
@@ -73,8 +73,8 @@ export class CourseNetwork {
 }
 
 /** An answer without its header. */
-export function bodyOf(key: number, version: number, answer: Uint8Array): Reader {
-  const reader = new Reader(answer);
+export function bodyOf(key: number, version: number, response: Uint8Array): Reader {
+  const reader = new Reader(response);
   if (apiRow(key)!.responseHeaderVersion(version) === 1) reader.skipTags();
   return reader;
 }

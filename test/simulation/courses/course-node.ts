@@ -29,9 +29,9 @@ import { dataTopic } from '../workload/records.ts';
 import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
-import { CourseExchange } from './course-exchange.ts';
+import { ScenarioExchange } from './course-exchange.ts';
 import { LedPartition, type SharedPartition } from './course-partition.ts';
-import { type CallBroker, courseServices } from './course-services.ts';
+import { type CallBroker, scenarioServices } from './course-services.ts';
 
 export const topics = [
   { name: dataTopic, id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 3 },
@@ -92,7 +92,7 @@ export function columnsOf(nodeId: number): Columns {
   return known;
 }
 
-export interface CourseNodeOptions {
+export interface ScenarioNodeOptions {
   readonly id: number;
   readonly world: World;
   readonly random: SeededRandom;
@@ -102,10 +102,10 @@ export interface CourseNodeOptions {
 }
 
 /** One life of a node: the engine's handlers, coordinators and markers, with partitions in memory. */
-export class CourseNode {
+export class ScenarioNode {
   readonly id: number;
   readonly life: ProcessLife;
-  readonly #options: CourseNodeOptions;
+  readonly #options: ScenarioNodeOptions;
   readonly #columns: Columns;
   readonly #clock: Clock;
   readonly #led = new Map<number, LedPartition>();
@@ -116,7 +116,7 @@ export class CourseNode {
   readonly #markers: MarkerWriter;
   #unsubmitted: { submit(): void }[] = [];
 
-  constructor(options: CourseNodeOptions, lifeNumber: number, time: TimeOfNode) {
+  constructor(options: ScenarioNodeOptions, lifeNumber: number, time: TimeOfNode) {
     const { id, world, random, partitions, callBroker, takeProducerIds } = options;
     this.#options = options;
     this.id = id;
@@ -151,10 +151,10 @@ export class CourseNode {
       defer: (run) => void clock.schedule(0, run),
       metadata,
       calls: { call, close: () => {} } as unknown as ConstructorParameters<typeof MarkerWriter>[0]['calls'],
-      ask: (_owner, { items }, answered) => appender.write(items, answered),
+      ask: (_owner, { items }, onResponse) => appender.write(items, onResponse),
     });
     this.#transactions = createTransactionMachines({ ...machines, markers: this.#markers, cluster: () => cluster });
-    const services = courseServices({
+    const services = scenarioServices({
       nodeId: id,
       clock,
       random,
@@ -236,9 +236,9 @@ export class CourseNode {
   }
 
   /** Null if the request was not answered. */
-  handle(key: number, version: number, body: Uint8Array, answered: (answer: Uint8Array | null) => void): void {
+  handle(key: number, version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void {
     const handler = this.#handlers.get(key)!;
-    const request = new Request(new CourseExchange(body, answered), peer, handler.api, version, 1, 'course', 0);
+    const request = new Request(new ScenarioExchange(body, onResponse), peer, handler.api, version, 1, 'course', 0);
     const start = (): void => void handler.start(request, start);
     start();
   }

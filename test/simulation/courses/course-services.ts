@@ -2,7 +2,7 @@ import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import { produceEntry, produceEntryWords } from '../../../engine/base/produce-entry.ts';
 import { getTime } from '../../../engine/base/words.ts';
-import { LongAnswers } from '../../../engine/broker/long-answers.ts';
+import { LongResponses } from '../../../engine/broker/long-answers.ts';
 import type { FetchCall, FetchTarget, ProduceCall } from '../../../engine/broker/ports.ts';
 import { ProducerIds } from '../../../engine/broker/producer-ids.ts';
 import type { BrokerServices, CallCodecs } from '../../../engine/broker/services.ts';
@@ -24,10 +24,10 @@ export type CallBroker = <Req, Res>(
   node: number,
   codecs: CallCodecs<Req, Res>,
   request: Init<Req>,
-  answered: (response: Res | null) => void,
+  onResponse: (response: Res | null) => void,
 ) => void;
 
-export interface CourseServicesOptions {
+export interface ScenarioServicesOptions {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly random: SeededRandom;
@@ -50,7 +50,7 @@ const idsInBlock = 10;
 const { services: others } = new FakeBroker();
 
 /** The services that handlers of transactions, offsets, produce and fetch need. */
-export function courseServices(options: CourseServicesOptions): BrokerServices {
+export function scenarioServices(options: ScenarioServicesOptions): BrokerServices {
   const { nodeId, clock, random, logger, metadata, config, cluster, groups, transactions, appender, call } = options;
   return {
     ...others,
@@ -66,17 +66,17 @@ export function courseServices(options: CourseServicesOptions): BrokerServices {
     runtime: metadata.runtime,
     produce: { start: (produce: ProduceCall) => appendAll(produce, options.replicas) },
     fetch: { start: (fetch: FetchCall) => fetchAll(fetch, options) },
-    longAnswers: new LongAnswers(clock),
+    longResponses: new LongResponses(clock),
     cluster: () => cluster,
     config: () => config.effective,
     topicOverrides: () => new Map(),
     isOffline: () => false,
-    producerIds: new ProducerIds((answered) => {
-      answered({ errorCode: 0, firstId: options.takeProducerIds(), count: idsInBlock });
+    producerIds: new ProducerIds((onResponse) => {
+      onResponse({ errorCode: 0, firstId: options.takeProducerIds(), count: idsInBlock });
     }, clock),
-    askGroups: (_owner, question, answered) => ({ cancel: groups.ask(question, answered) ?? (() => {}) }),
-    askTransactions: (_owner, question, answered) => void transactions.ask(question, answered),
-    writeMarkers: (_owner, items, answered) => appender.write(items, answered),
+    askGroups: (_owner, request, onResponse) => ({ cancel: groups.ask(request, onResponse) ?? (() => {}) }),
+    askTransactions: (_owner, request, onResponse) => void transactions.ask(request, onResponse),
+    writeMarkers: (_owner, items, onResponse) => appender.write(items, onResponse),
     callBroker: call,
     sharedMs: () => clock.monotonicMs(),
     fail: (_request, error) => options.failed(error),
@@ -96,7 +96,7 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
 }
 
 /** Answers as soon as there are records, or when the time is over. */
-function fetchAll(call: FetchCall, { clock, led }: CourseServicesOptions): { readonly cancel: () => void } {
+function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { readonly cancel: () => void } {
   let isOver = false;
   const finish = (): void => {
     if (isOver) return;

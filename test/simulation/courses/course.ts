@@ -6,8 +6,8 @@ import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
 import { Writer } from '../../../engine/protocol/writer.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { codecsOf } from '../workload/codecs.ts';
-import { type Answer, offsetFetchOf, offsetFetchVersion } from '../workload/group-client.ts';
-import { answerMs, keyTypes } from '../workload/process-connections.ts';
+import { type ClientResponse, offsetFetchOf, offsetFetchVersion } from '../workload/group-client.ts';
+import { keyTypes, responseMs } from '../workload/process-connections.ts';
 import { dataTopic } from '../workload/records.ts';
 import { storedId } from '../workload/stored-ids.ts';
 import type { ClientWays, TransactionWorld } from '../workload/transaction-world.ts';
@@ -15,8 +15,8 @@ import { Transactions, transactionalIdOf } from '../workload/transactions.ts';
 import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
-import { bodyOf, CourseNetwork } from './course-network.ts';
-import { CourseNode, columnsOf, topics } from './course-node.ts';
+import { bodyOf, ScenarioNetwork } from './course-network.ts';
+import { columnsOf, ScenarioNode, topics } from './course-node.ts';
 import { SharedPartition } from './course-partition.ts';
 
 const nodeIds = [1, 2, 3];
@@ -34,13 +34,13 @@ const clientTime: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
  * logs in memory and a controller that only names leaders. There is no quorum, no disk and no wire, so that thousands of
  * seeds take a minute; whole brokers have seeds of their own.
  */
-export class Course implements TransactionWorld {
+export class Scenario implements TransactionWorld {
   readonly world: World;
   readonly setup: TransactionWorld['setup'];
   readonly #random: SeededRandom;
-  readonly #network: CourseNetwork;
+  readonly #network: ScenarioNetwork;
   readonly #partitions: readonly SharedPartition[];
-  readonly #nodes = new Map<number, CourseNode>();
+  readonly #nodes = new Map<number, ScenarioNode>();
   readonly #times = new Map<number, TimeOfNode>();
   readonly #transactions: Transactions;
   #lives = 0;
@@ -52,7 +52,7 @@ export class Course implements TransactionWorld {
     this.#random = random;
     const dataPartitions = 1 + random.below(3);
     this.setup = { transactions: 1 + random.below(3), dataPartitions, groupPartitions: 2, pace: 0.25 };
-    this.#network = new CourseNetwork(world.scheduler, world.chance(), (id) => this.#nodes.get(id)!);
+    this.#network = new ScenarioNetwork(world.scheduler, world.chance(), (id) => this.#nodes.get(id)!);
     const { metadata } = columnsOf(nodeIds[0]!);
     this.#partitions = topics.flatMap(({ name, partitions }) =>
       Array.from({ length: partitions }, (_, index) => {
@@ -114,7 +114,7 @@ export class Course implements TransactionWorld {
       callBroker: (life: ProcessLife) => this.#network.callsOf(life),
       takeProducerIds: () => (this.#nextProducerId += 100n),
     };
-    const node = new CourseNode(options, ++this.#lives, this.#times.get(id)!);
+    const node = new ScenarioNode(options, ++this.#lives, this.#times.get(id)!);
     this.#nodes.set(id, node);
     for (const partition of this.#partitions) {
       // A new process leads its partitions in new epochs.
@@ -179,7 +179,7 @@ export class Course implements TransactionWorld {
         partition: this.#partitions[this.#random.below(this.#partitions.length)]!,
         node: this.#nodes.get(nodeIds[this.#random.below(nodeIds.length)]!)!,
         time: this.#times.get(nodeIds[this.#random.below(nodeIds.length)]!)!,
-        course: this,
+        scenario: this,
       });
       this.world.coverage.count(name);
       this.world.trace.note(name);
@@ -206,7 +206,7 @@ export class Course implements TransactionWorld {
   }
 
   /** The process ends, and others take over its partitions. */
-  kill(node: CourseNode): void {
+  kill(node: ScenarioNode): void {
     if (!node.life.isAlive) return;
     node.kill();
     for (const partition of this.#partitions) {
@@ -240,7 +240,7 @@ export class Course implements TransactionWorld {
       key: number,
       version: number,
       message: object,
-      timeoutMs = key === apiKey.Produce ? produceWaitMs : answerMs,
+      timeoutMs = key === apiKey.Produce ? produceWaitMs : responseMs,
     ): Promise<Response | null> => this.#send(life, to, [key, version], message, timeoutMs);
     /** From the view of any node, which may be out of date. */
     const leaderOf = (topic: string, index: number): number => {
@@ -285,7 +285,7 @@ export class Course implements TransactionWorld {
         const known = this.#nodes.get(way.coordinator)!.epochOf(partition.row);
         const response = await send<Response>(way.coordinator, key, version, message, timeoutMs);
         const isFresh = known === leaderEpoch && partition.leaderEpoch === leaderEpoch;
-        return { response, isFresh } satisfies Answer<Response>;
+        return { response, isFresh } satisfies ClientResponse<Response>;
       },
       fetchOffsets: (partitions: readonly number[]) =>
         way.ask<OffsetFetchResponse>(apiKey.OffsetFetch, offsetFetchVersion, offsetFetchOf(groupId, partitions)),
@@ -305,8 +305,8 @@ export class Course implements TransactionWorld {
     const writer = new Writer();
     request.encode(writer, message, version);
     return new Promise((resolve) => {
-      this.#network.send(from, to, api, writer.toBytes(), timeoutMs, (answer) => {
-        resolve(answer === null ? null : (response.decode(bodyOf(key, version, answer), version) as Response));
+      this.#network.send(from, to, api, writer.toBytes(), timeoutMs, (result) => {
+        resolve(result === null ? null : (response.decode(bodyOf(key, version, result), version) as Response));
       });
     });
   }
@@ -318,20 +318,20 @@ export class Course implements TransactionWorld {
 
 interface Scene {
   readonly random: SeededRandom;
-  readonly network: CourseNetwork;
+  readonly network: ScenarioNetwork;
   readonly partition: SharedPartition;
-  readonly node: CourseNode;
+  readonly node: ScenarioNode;
   readonly time: TimeOfNode;
-  readonly course: Course;
+  readonly scenario: Scenario;
 }
 
 /** Starts all of them at once, and returns their outcomes. */
 const faults: readonly (readonly [name: string, begin: (scene: Scene) => () => void])[] = [
   [
     'a node ends',
-    ({ course, node }) => {
-      course.kill(node);
-      return () => course.restart(node.id);
+    ({ scenario, node }) => {
+      scenario.kill(node);
+      return () => scenario.restart(node.id);
     },
   ],
   [
@@ -375,20 +375,20 @@ const faults: readonly (readonly [name: string, begin: (scene: Scene) => () => v
   ],
   [
     'another node leads',
-    ({ course, partition }) => {
-      course.moveLeader(partition.topic, partition.index);
+    ({ scenario, partition }) => {
+      scenario.moveLeader(partition.topic, partition.index);
       return () => {};
     },
   ],
   [
     'another node leads, for a moment',
-    ({ course, partition }) => {
-      course.moveLeader(partition.topic, partition.index);
-      return () => course.moveLeader(partition.topic, partition.index);
+    ({ scenario, partition }) => {
+      scenario.moveLeader(partition.topic, partition.index);
+      return () => scenario.moveLeader(partition.topic, partition.index);
     },
   ],
 ];
 
 const movedTwice = 'a coordinator moves twice while replicas are missing';
 
-export const courseFaults = [...faults.map(([name]) => name), movedTwice];
+export const scenarioFaults = [...faults.map(([name]) => name), movedTwice];

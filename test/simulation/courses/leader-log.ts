@@ -3,11 +3,11 @@ import type { ReadLocation, ReadResult } from '../../../engine/log/reader.ts';
 import { type AbortedTransaction, TransactionIndex } from '../../../engine/log/transaction-index.ts';
 import { batchBaseOffset, batchNextOffset } from '../../../engine/protocol/records/batch-view.ts';
 
-const mostProducers = 1_000;
+const maxProducers = 1_000;
 
 /** A partition's log in memory, with the engine's own state of producers and their transactions. */
 export class LeaderLog {
-  readonly producers = new ProducerState(mostProducers);
+  readonly producers = new ProducerState(maxProducers);
   readonly batches: Uint8Array[] = [];
   readonly logStartOffset = 0;
   nextOffset = 0;

@@ -15,6 +15,6 @@ if (!(forMs > 0 && Number.isInteger(seed))) throw new Error('--hours takes a num
 /** However long the run is, it has so many beats: in a day, one is a minute. */
 const beats = 1440;
 const save = saverOf(values.out, 'Three simulated nodes under a load of every kind');
-const course = await simulateSoak({ seed, forMs, beatMs: Math.max(1000, Math.round(forMs / beats)) });
-save(course);
-judge(course);
+const scenario = await simulateSoak({ seed, forMs, beatMs: Math.max(1000, Math.round(forMs / beats)) });
+save(scenario);
+judge(scenario);

@@ -1,7 +1,7 @@
 /** The cluster of a soak (bench/soak) in the simulator: hours pass in minutes, and memory is weighed exactly. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type Course, Soak } from '../../../bench/soak/soak.ts';
+import { type Scenario, Soak } from '../../../bench/soak/soak.ts';
 import { type Link, lastingNode, nodeIds, type Stage, soakProperties } from '../../../bench/soak/stage.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
@@ -16,7 +16,7 @@ import { World } from '../world/world.ts';
 setFlagsFromString('--expose-gc');
 const collectGarbage: () => void = runInNewContext('gc');
 
-const answerMs = 10_000;
+const responseMs = 10_000;
 const startMs = 10_000;
 const metadataBytes = 50_000;
 
@@ -29,7 +29,7 @@ export interface DayOptions {
 }
 
 /** Throws what a node has failed with. */
-export async function simulateSoak(options: DayOptions): Promise<Course> {
+export async function simulateSoak(options: DayOptions): Promise<Scenario> {
   const world = new World(options.seed, null);
   const { scheduler } = world;
   const stage = new SimulatedStage(world, options);
@@ -51,7 +51,7 @@ export async function simulateSoak(options: DayOptions): Promise<Course> {
   );
   await scheduler.run(2 * options.forMs, settled, () => isOver).finally(forgetWaits);
   if (!isOver) throw new Error('a chore of the soak never ends');
-  return soak.course;
+  return soak.timeline;
 }
 
 function setupOf(world: World, { beatMs, properties }: DayOptions): Setup {
@@ -112,7 +112,7 @@ class SimulatedStage implements Stage {
     const life = new ProcessLife(clientNodeId, ++this.lives);
     const connections = new ProcessConnections(this.cluster, life, this.world.chance(), clientId);
     return {
-      send: (node, key, version, request) => connections.send(node, key, version, request, answerMs),
+      send: (node, key, version, request) => connections.send(node, key, version, request, responseMs),
       close: async () => {
         life.die();
         this.cluster.network.processDied(life);

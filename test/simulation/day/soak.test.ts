@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { complaintsOf, isLongEnough, leastBeats, seriesOf } from '../../../bench/soak/level.ts';
+import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/soak/level.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
 test('every chore of a soak is done and every internal topic is sampled; in the long form all stays level', async () => {
-  const beats = byLength(40, leastBeats + 180);
-  const course = await simulateSoak({ seed: 1, beatMs: 1000, forMs: beats * 1000 });
-  assert.deepEqual(complaintsOf(course), []);
-  assert.equal(isLongEnough(course), beats > leastBeats);
-  const names = seriesOf(course).map(({ name }) => name);
+  const beats = byLength(40, minBeats + 180);
+  const scenario = await simulateSoak({ seed: 1, beatMs: 1000, forMs: beats * 1000 });
+  assert.deepEqual(complaintsOf(scenario), []);
+  assert.equal(isLongEnough(scenario), beats > minBeats);
+  const names = seriesOf(scenario).map(({ name }) => name);
   for (const topic of ['__consumer_offsets', '__transaction_state', '__share_group_state']) {
     assert.ok(names.includes(`${topic}, KB`), `${topic} is not among ${names}`);
   }

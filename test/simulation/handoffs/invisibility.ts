@@ -48,7 +48,7 @@ export class Invisibility {
   }
 
   /** A client has got this code for a partition of the data topic. */
-  answered(nodeId: number, index: number, code: unknown): void {
+  onResponse(nodeId: number, index: number, code: unknown): void {
     const { world } = this.cluster;
     if (!this.hasBegun || this.isOver || !visibleErrors.has(code) || world.partitions.newest(index)?.leader !== nodeId)
       return;
@@ -63,7 +63,7 @@ export class Invisibility {
     const fields = part as Readonly<Record<string, unknown>>;
     if (typeof fields.name === 'string' && fields.name !== '' && fields.name !== dataTopic) return;
     const index = fields.partitionIndex ?? fields.index;
-    if (typeof index === 'number') this.answered(nodeId, index, fields.errorCode);
+    if (typeof index === 'number') this.onResponse(nodeId, index, fields.errorCode);
     for (const value of Object.values(fields)) this.responded(nodeId, value);
   }
 

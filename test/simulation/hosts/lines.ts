@@ -4,7 +4,7 @@ import type { ProcessLife } from '../world/process-life.ts';
 
 /** Linux acknowledges at most one keep-alive probe of a connection in this time (tcp_invalid_ratelimit). */
 const acknowledgeEveryMs = 500;
-const mostProbes = 127;
+const maxProbes = 127;
 const connectMs = 5_000;
 
 /** What lines need of the machines around them. */
@@ -25,7 +25,7 @@ export class SimulatedLine implements HostLine {
   /** The process at the other end, once the line is open. */
   private target: ProcessLife | null = null;
   private acknowledgedMs = 0;
-  private answeredMs = Number.NEGATIVE_INFINITY;
+  private respondedMs = Number.NEGATIVE_INFINITY;
   private probedMs = 0;
   private probesOut = 0;
   private isOver = false;
@@ -46,7 +46,7 @@ export class SimulatedLine implements HostLine {
   probe(): void {
     if (this.quietMs() < probeIntervalMs) return;
     this.probedMs = this.nowMs;
-    if (++this.probesOut > mostProbes) this.end();
+    if (++this.probesOut > maxProbes) this.end();
     else this.send(this.from.nodeId, this.to, () => this.probeArrived());
   }
 
@@ -109,8 +109,8 @@ export class SimulatedLine implements HostLine {
 
   private probeArrived(): void {
     if (this.target?.isAlive !== true) this.reply(() => this.end());
-    else if (this.nowMs - this.answeredMs >= acknowledgeEveryMs) {
-      this.answeredMs = this.nowMs;
+    else if (this.nowMs - this.respondedMs >= acknowledgeEveryMs) {
+      this.respondedMs = this.nowMs;
       this.reply(() => {
         this.acknowledgedMs = this.nowMs;
         this.probesOut = 0;

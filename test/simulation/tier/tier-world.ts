@@ -2,7 +2,7 @@ import type { Clock } from '../../../engine/base/clock.ts';
 import { type Body, type StopSignal, StoreError, type StoreFailure } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
-import { Catalogue } from '../../../engine/remote/catalogue.ts';
+import { Catalog } from '../../../engine/remote/catalogue.ts';
 import { decodeRemoteEvent } from '../../../engine/remote/metadata-records.ts';
 import type { MetadataTopic } from '../../../engine/remote/metadata-topic.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -49,12 +49,12 @@ export class TierWorld {
   }
 
   /** What a node would know that reads the topic now. */
-  catalogue(): Catalogue {
-    const catalogue = new Catalogue();
+  catalog(): Catalog {
+    const catalog = new Catalog();
     for (const { startOffset, values } of this.topic.partitions) {
-      for (const [at, value] of values.entries()) catalogue.replay(decodeRemoteEvent(value), startOffset + at);
+      for (const [at, value] of values.entries()) catalog.replay(decodeRemoteEvent(value), startOffset + at);
     }
-    return catalogue;
+    return catalog;
   }
 
   /** `clock` belongs to one life of the node, so calls of a dead process never end. */

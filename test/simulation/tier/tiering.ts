@@ -99,7 +99,7 @@ export class Tiering {
   private whatIsAmiss(): string | null {
     const { bucket } = this.world;
     const store = new AivenLayout(bucket);
-    const segments = [...this.world.catalogue().partitions()].flatMap((partition) => partition.segments);
+    const segments = [...this.world.catalog().partitions()].flatMap((partition) => partition.segments);
     const unfinished = segments.find(({ state }) => state !== segmentState.copyFinished);
     if (unfinished !== undefined) return `${store.keysOf(unfinished)[0]} stays in state ${unfinished.state}`;
     const named = new Set(segments.flatMap((segment) => store.keysOf(segment)));

@@ -11,7 +11,7 @@ export const clientNodeId = 1000;
 const timeoutMs = 3_000;
 
 /** The response, or null where none came: the outcome is not known. */
-export type Answered = (response: object | null) => void;
+export type ResponseCallback = (response: object | null) => void;
 
 /** Asks controllers as an administrator's tool would, by the one it thinks to be active. */
 export class AdminClient {
@@ -22,22 +22,22 @@ export class AdminClient {
     this.#cluster = cluster;
   }
 
-  ask(nodeId: number, apiKey: number, version: number, request: object, answered: Answered): void {
+  ask(nodeId: number, apiKey: number, version: number, request: object, onResponse: ResponseCallback): void {
     const { request: requests, response: responses } = codecsOf(apiKey);
     const body = encode(requests, request, version);
     const { network, world } = this.#cluster;
     let isOver = false;
-    const once: Answered = (response) => {
+    const once: ResponseCallback = (response) => {
       if (isOver) return;
       isOver = true;
-      answered(response);
+      onResponse(response);
     };
     world.scheduler.after(timeoutMs, () => once(null));
     const deliver = (_: ProcessLife, reply: (arrive: () => void) => void): void =>
       this.#cluster
         .node(nodeId)
-        .handle(apiKey, version, body, false, (answer) =>
-          reply(() => once(answer === null ? null : responses.decode(new Reader(answer), version))),
+        .handle(apiKey, version, body, false, (response) =>
+          reply(() => once(response === null ? null : responses.decode(new Reader(response), version))),
         );
     network.call(this.#life, nodeId, deliver, () => once(null));
   }

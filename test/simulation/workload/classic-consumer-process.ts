@@ -15,7 +15,7 @@ import { ClassicMember } from './member-process.ts';
 import { dataTopic } from './records.ts';
 
 const times = { sessionTimeoutMs: 2_000, rebalanceTimeoutMs: 3_000 };
-const answerMs = 3 * times.rebalanceTimeoutMs;
+const responseMs = 3 * times.rebalanceTimeoutMs;
 
 /**
  * A consumer of the classic protocol in a group that also has members of the new one. It gives up all partitions before
@@ -47,7 +47,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     this.#owns([]);
     const protocols = [{ name: 'range', metadata: subscription }];
     const message = { ...this.identity, ...times, protocolType: 'consumer', protocols, reason: null };
-    const { response } = await this.client.ask<JoinGroupResponse>(apiKey.JoinGroup, 9, message, answerMs);
+    const { response } = await this.client.ask<JoinGroupResponse>(apiKey.JoinGroup, 9, message, responseMs);
     if (response?.errorCode === errorCode.MEMBER_ID_REQUIRED) this.memberId = response.memberId;
     else if (response === null || response.errorCode !== 0) this.#refused(response?.errorCode ?? null);
     else {
@@ -69,7 +69,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     const isLeader = leader === this.memberId && !skipAssignment;
     const assignments = isLeader ? this.#assign(members.map(({ memberId }) => memberId)) : [];
     const message = { ...this.identity, generationId, protocolType: 'consumer', protocolName, assignments };
-    const { response } = await this.client.ask<SyncGroupResponse>(apiKey.SyncGroup, 5, message, answerMs);
+    const { response } = await this.client.ask<SyncGroupResponse>(apiKey.SyncGroup, 5, message, responseMs);
     if (response === null || response.errorCode !== 0) {
       this.#refused(response?.errorCode ?? null);
       return;

@@ -46,7 +46,7 @@ export class DataClient {
     topic: string,
     index: number,
     records: Uint8Array,
-    answered: (produced: Produced | null) => void,
+    onResponse: (produced: Produced | null) => void,
   ): void {
     const writer = new Writer();
     const topicData = [{ name: topic, partitionData: [{ index, records }] }];
@@ -55,13 +55,13 @@ export class DataClient {
     this.#client(to).send(0, produceVersion, writer.toBytes(), 2 * produceTimeoutMs, (body) => {
       if (body === null) {
         this.#noteIfLate(to, topic, index, sentMs);
-        answered(null);
+        onResponse(null);
         return;
       }
       const { responses } = decodeProduceResponse(new Reader(body), produceVersion);
       const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!;
       this.#noteCode(to, topic, index, errorCode);
-      answered({ errorCode, baseOffset: Number(baseOffset) });
+      onResponse({ errorCode, baseOffset: Number(baseOffset) });
     });
   }
 
@@ -70,7 +70,7 @@ export class DataClient {
     topic: string,
     partition: number,
     offset: number,
-    answered: (fetched: Fetched | null) => void,
+    onResponse: (fetched: Fetched | null) => void,
   ): void {
     const writer = new Writer();
     const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: 1 << 20 }];
@@ -82,12 +82,12 @@ export class DataClient {
         body === null ? undefined : decodeFetchResponse(new Reader(body), fetchVersion).responses[0]?.partitions[0];
       if (data === undefined) {
         this.#noteIfLate(to, topic, partition, sentMs);
-        answered(null);
+        onResponse(null);
         return;
       }
       this.#noteCode(to, topic, partition, data.errorCode);
       const { errorCode, highWatermark, records } = data;
-      answered({ errorCode, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
+      onResponse({ errorCode, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
     });
   }
 
@@ -111,7 +111,7 @@ export class DataClient {
   }
 
   #noteCode(from: number, topic: string, index: number, code: number): void {
-    if (topic === dataTopic) this.#cluster.world.handoffs?.invisibility?.answered(from, index, code);
+    if (topic === dataTopic) this.#cluster.world.handoffs?.invisibility?.onResponse(from, index, code);
   }
 
   #client(to: number): RpcClient {

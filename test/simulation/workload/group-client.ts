@@ -4,10 +4,10 @@ import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';
-import { answerMs, keyTypes, ProcessConnections } from './process-connections.ts';
+import { keyTypes, ProcessConnections, responseMs } from './process-connections.ts';
 import { dataTopic } from './records.ts';
 
-export interface Answer<Response> {
+export interface ClientResponse<Response> {
   /** Null: not answered, and maybe done. */
   readonly response: Response | null;
   /**
@@ -46,7 +46,12 @@ export class GroupClient {
   }
 
   /** Asks the coordinator that it knows. A process that is gone never hears of it. */
-  async ask<Response>(key: number, version: number, message: object, timeoutMs = answerMs): Promise<Answer<Response>> {
+  async ask<Response>(
+    key: number,
+    version: number,
+    message: object,
+    timeoutMs = responseMs,
+  ): Promise<ClientResponse<Response>> {
     const { coordinators } = this.#cluster.world;
     const partition = coordinators.count === 0 ? 0 : partitionOfGroup(this.#groupId, coordinators.count);
     const { leader, leaderEpoch } = coordinators.of(partition);
@@ -57,7 +62,7 @@ export class GroupClient {
   }
 
   /** The committed offsets of partitions of the data topic, when no open transaction can change them. */
-  fetchOffsets(partitionIndexes: readonly number[]): Promise<Answer<OffsetFetchResponse>> {
+  fetchOffsets(partitionIndexes: readonly number[]): Promise<ClientResponse<OffsetFetchResponse>> {
     const message = offsetFetchOf(this.#groupId, partitionIndexes);
     return this.ask<OffsetFetchResponse>(apiKey.OffsetFetch, offsetFetchVersion, message);
   }

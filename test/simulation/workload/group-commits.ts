@@ -14,7 +14,7 @@ export const fencingOfCommits: readonly (number | null)[] = [
   errorCode.STALE_MEMBER_EPOCH,
 ];
 
-const refusals: readonly (number | null)[] = [
+const errors: readonly (number | null)[] = [
   ...fencingOfCommits,
   errorCode.REBALANCE_IN_PROGRESS,
   errorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -23,7 +23,7 @@ const refusals: readonly (number | null)[] = [
 
 function outcomeOf(code: number | null): CommitOutcome {
   if (code === 0) return 'acknowledged';
-  return refusals.includes(code) ? 'refused' : 'maybe';
+  return errors.includes(code) ? 'refused' : 'maybe';
 }
 
 /**
@@ -53,7 +53,7 @@ export async function commitOffsets(
   checkers.tell((checker) => checker.commitSent?.(commit));
   const { response } = await client.ask<OffsetCommitResponse>(apiKey.OffsetCommit, 9, message);
   const code = response?.topics[0]?.partitions[0]?.errorCode ?? null;
-  checkers.tell((checker) => checker.commitAnswered?.(commit, outcomeOf(code), scheduler.nowMs));
+  checkers.tell((checker) => checker.onCommitResponse?.(commit, outcomeOf(code), scheduler.nowMs));
   if (code === 0) group.commits++;
   if (code === 0) coverage.count('offsets are committed');
   if (fencingOfCommits.includes(code)) coverage.count('a commit is refused as fenced');

@@ -8,7 +8,7 @@ import { ClassicMember, type ProcessOptions } from './member-process.ts';
 
 const rebalanceTimeoutMs = 3_000;
 /** A join is answered when all are there, or their time is over. */
-const joinAnswerMs = 3 * rebalanceTimeoutMs;
+const joinResponseMs = 3 * rebalanceTimeoutMs;
 
 /** A process of a consumer group (the classic protocol): joins, commits offsets of what it is assigned, and joins again. */
 export class GroupProcess extends ClassicMember {
@@ -48,7 +48,7 @@ export class GroupProcess extends ClassicMember {
       apiKey.JoinGroup,
       this.#joinVersion,
       message,
-      joinAnswerMs,
+      joinResponseMs,
     );
     if (response?.errorCode === errorCode.MEMBER_ID_REQUIRED) this.memberId = response.memberId;
     else if (response === null || response.errorCode !== 0) await this.#refused(response?.errorCode ?? null, true);
@@ -74,7 +74,12 @@ export class GroupProcess extends ClassicMember {
       assignments.push(...assignmentBytes(assignment, joined));
     }
     const message = { ...this.identity, generationId, protocolType: 'consumer', protocolName, assignments };
-    const { response, isFresh } = await this.client.ask<SyncGroupResponse>(apiKey.SyncGroup, 5, message, joinAnswerMs);
+    const { response, isFresh } = await this.client.ask<SyncGroupResponse>(
+      apiKey.SyncGroup,
+      5,
+      message,
+      joinResponseMs,
+    );
     if (response === null || response.errorCode !== 0) {
       await this.#refused(response?.errorCode ?? null, true);
       return;

@@ -16,7 +16,7 @@ import { controlRecordType, readControlRecordType } from '../../../engine/protoc
 import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import { answerMs } from './process-connections.ts';
+import { responseMs } from './process-connections.ts';
 import { dataTopic } from './records.ts';
 import type { ClientWays } from './transaction-world.ts';
 
@@ -85,7 +85,7 @@ export class LedgerReader {
         topics: [{ topic: dataTopic, partitions }],
       };
       const to = leaders.of(partition);
-      const response = await connections.send<FetchResponse>(to, apiKey.Fetch, fetchVersion, message, answerMs);
+      const response = await connections.send<FetchResponse>(to, apiKey.Fetch, fetchVersion, message, responseMs);
       const data = response?.responses[0]?.partitions[0];
       if (data?.errorCode === 0) this.#take(partition, data);
       else leaders.forget(partition);

@@ -70,7 +70,7 @@ export class Naps {
     for (const index of this.naps.keys()) {
       const before = partitions.newest(index)!;
       let code: number | undefined;
-      records.produceAt(before.leader, index, (answered) => (code = answered));
+      records.produceAt(before.leader, index, (responded) => (code = responded));
       await scheduler.run(scheduler.nowMs + patienceMs, look, () => code !== undefined);
       const after = partitions.newest(index)!;
       // The controller may have given the lead back to the preferred replica.

@@ -11,7 +11,7 @@ import { codecsOf } from './codecs.ts';
 
 const brokerPort = 9092;
 const findCoordinatorVersion = 6;
-export const answerMs = 2_000;
+export const responseMs = 2_000;
 export const keyTypes = { group: 0, transaction: 1 } as const;
 
 /** The connections of one client process. On each, a waiting request delays the ones behind it. */
@@ -61,7 +61,7 @@ export class ProcessConnections {
     key: number,
     version: number,
     message: object,
-    timeoutMs = answerMs,
+    timeoutMs = responseMs,
   ): Promise<Response | null> {
     const { request, response } = codecsOf(key);
     const writer = new Writer();

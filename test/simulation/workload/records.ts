@@ -90,11 +90,11 @@ export class Records {
   }
 
   /** One batch to this node, over a new connection: nothing tells an idle one that a power cut has ended it. */
-  produceAt(nodeId: number, index: number, answered: (code: number) => void): void {
+  produceAt(nodeId: number, index: number, onResponse: (code: number) => void): void {
     this.#client.disconnect(nodeId);
     const values = this.#newValues();
     const records = batchOf(values, firstBriefProducer + this.#next, 0);
-    this.#send(index, this.#partitions[index]!, values, records, answered, nodeId);
+    this.#send(index, this.#partitions[index]!, values, records, onResponse, nodeId);
   }
 
   /** A batch of a producer of its own, which no replica that has it may forget; it is not sent again. */
@@ -138,7 +138,7 @@ export class Records {
     model: PartitionModel,
     values: readonly string[],
     records: Uint8Array,
-    answered: (code: number, by: number) => void,
+    onResponse: (code: number, by: number) => void,
     to = this.#leaders.of(index),
   ): void {
     const { coverage } = this.#cluster.world;
@@ -153,7 +153,7 @@ export class Records {
         checkInSync(this.#cluster, index, produced.baseOffset + values.length);
       }
       if (code !== 0) this.#leaders.forget(index);
-      answered(code, to);
+      onResponse(code, to);
     });
   }
 

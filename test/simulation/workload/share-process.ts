@@ -63,15 +63,15 @@ export class ShareProcess {
     for (let memberEpoch = 0, coordinator = -1; ; await connections.sleep(300)) {
       if (coordinator === -1) coordinator = await connections.findCoordinator(keyTypes.group, shareGroup);
       const request = { groupId: shareGroup, memberId: this.memberId, memberEpoch, subscribedTopicNames: [dataTopic] };
-      const answer = await connections.send<ShareGroupHeartbeatResponse>(
+      const response = await connections.send<ShareGroupHeartbeatResponse>(
         coordinator,
         apiKey.ShareGroupHeartbeat,
         1,
         request,
       );
-      memberEpoch = answer?.errorCode === 0 ? answer.memberEpoch : 0;
+      memberEpoch = response?.errorCode === 0 ? response.memberEpoch : 0;
       if (memberEpoch === 0) coordinator = -1;
-      this.assignment = answer?.assignment?.topicPartitions[0] ?? this.assignment;
+      this.assignment = response?.assignment?.topicPartitions[0] ?? this.assignment;
     }
   }
 
@@ -110,9 +110,9 @@ export class ShareProcess {
       Array.from({ length: this.cluster.setup.dataPartitions }, (_, index) => [index, this.termOf(index, node)]),
     );
     const sentMs = scheduler.nowMs;
-    const answer = await this.connections.send<ShareFetchResponse>(node, apiKey.ShareFetch, 2, request);
+    const response = await this.connections.send<ShareFetchResponse>(node, apiKey.ShareFetch, 2, request);
     this.sessions.delete(node);
-    if (answer === null || answer.errorCode !== 0) {
+    if (response === null || response.errorCode !== 0) {
       for (const partition of partitions) this.leaders.forget(partition);
       return;
     }
@@ -120,7 +120,7 @@ export class ShareProcess {
     session.epoch += 1;
     session.locks = [];
     if (!isClosing) this.sessions.set(node, session);
-    for (const data of answer.responses.flatMap((topic) => topic.partitions)) {
+    for (const data of response.responses.flatMap((topic) => topic.partitions)) {
       const { partitionIndex: partition, acknowledgeErrorCode } = data;
       const own = [...types].filter(([lock]) => lock.partition === partition);
       if (own.length > 0) coverage.count(`acknowledgement: ${errorName(acknowledgeErrorCode)}`);

@@ -52,8 +52,8 @@ export async function storeId(
     const records = storedId(transactionalId, begun.producerId, random);
     const partitionData = [{ index: partitionOfGroup(transactionalId, partitionCount), records }];
     const message = { acks: -1, timeoutMs: 2_000, topicData: [{ name: transactionTopic, partitionData }] };
-    const answer = await connections.send<ProduceResponse>(coordinator, apiKey.Produce, versions.produce, message);
-    const code = answer?.responses[0]?.partitionResponses[0]?.errorCode;
+    const response = await connections.send<ProduceResponse>(coordinator, apiKey.Produce, versions.produce, message);
+    const code = response?.responses[0]?.partitionResponses[0]?.errorCode;
     if (code !== errorCode.NOT_LEADER_OR_FOLLOWER && code !== errorCode.NOT_ENOUGH_REPLICAS) return code === 0;
   }
 }

@@ -98,7 +98,7 @@ export class TransactionProcess {
       return false;
     }
     if (isContinuing) this.#count('a producer continues with its identity');
-    this.#begun = { transactionalId, sentMs, answeredMs: this.#nowMs };
+    this.#begun = { transactionalId, sentMs, respondedMs: this.#nowMs };
     ledger.began(this.#begun);
     this.#input = await this.#client.input();
     return true;

@@ -35,7 +35,7 @@ interface Connection {
   /** The process at the other end, once it has accepted. */
   target: ProcessLife | null;
   isOpen: boolean;
-  readonly unanswered: Set<() => void>;
+  readonly pending: Set<() => void>;
 }
 
 export interface NetworkProfile {
@@ -205,7 +205,7 @@ export class Network {
   /** One request. `lost` is called at most once: the connection is gone, and no answer will come by it. */
   call(from: ProcessLife, to: number, deliver: Deliver, lost: () => void): void {
     const connection = this.#connectionOf(from, to);
-    connection.unanswered.add(lost);
+    connection.pending.add(lost);
     if (this.#isLost()) {
       this.#reset(connection);
       return;
@@ -230,7 +230,7 @@ export class Network {
           return;
         }
         this.#transmit(to, from.nodeId, () => {
-          if (!connection.isOpen || !connection.unanswered.delete(lost)) return;
+          if (!connection.isOpen || !connection.pending.delete(lost)) return;
           from.enter(arrive);
         });
       }),
@@ -262,10 +262,10 @@ export class Network {
   #reset(connection: Connection): void {
     this.resets++;
     this.#forget(connection);
-    for (const lost of connection.unanswered) {
+    for (const lost of connection.pending) {
       this.#transmit(connection.to, connection.from.nodeId, () => connection.from.enter(lost));
     }
-    connection.unanswered.clear();
+    connection.pending.clear();
   }
 
   #forget(connection: Connection): void {
@@ -277,7 +277,7 @@ export class Network {
     const name = nameOf(from, to);
     let connection = this.#connections.get(name);
     if (connection === undefined) {
-      connection = { from, to, target: null, isOpen: true, unanswered: new Set() };
+      connection = { from, to, target: null, isOpen: true, pending: new Set() };
       this.#connections.set(name, connection);
     }
     return connection;

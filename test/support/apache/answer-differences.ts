@@ -41,14 +41,14 @@ const identities = [
   'key',
 ];
 
-export function comparable(answer: unknown, facts: NodeFacts): unknown {
-  if (Array.isArray(answer)) return sorted(answer.map((one) => comparable(one, facts)));
-  if (answer instanceof Uint8Array) return Buffer.from(answer).toString('hex');
-  if (typeof answer === 'bigint') return `${answer}n`;
-  if (typeof answer === 'string') return comparableText(answer, facts);
-  if (typeof answer !== 'object' || answer === null) return answer;
+export function comparable(response: unknown, facts: NodeFacts): unknown {
+  if (Array.isArray(response)) return sorted(response.map((one) => comparable(one, facts)));
+  if (response instanceof Uint8Array) return Buffer.from(response).toString('hex');
+  if (typeof response === 'bigint') return `${response}n`;
+  if (typeof response === 'string') return comparableText(response, facts);
+  if (typeof response !== 'object' || response === null) return response;
   const kept: [string, unknown][] = [];
-  for (const [field, value] of Object.entries(answer)) {
+  for (const [field, value] of Object.entries(response)) {
     if (field === 'unknownTaggedFields') continue;
     kept.push([field, comparableField(field, value, facts)]);
   }

@@ -113,7 +113,7 @@ export class ApacheTools {
     child.stderr.on('data', (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString()).slice(-100_000);
     });
-    createInterface({ input: child.stdout }).on('line', (line) => this.#answer(line));
+    createInterface({ input: child.stdout }).on('line', (line) => this.#respond(line));
     child.once('error', (error) => this.#fail(error));
     child.once('close', () => {
       if (this.#child === child) this.#child = null;
@@ -122,7 +122,7 @@ export class ApacheTools {
     return child;
   }
 
-  #answer(line: string): void {
+  #respond(line: string): void {
     const call = this.#calls.shift();
     if (call === undefined) throw new Error(`an answer to no call: ${line}`);
     clearTimeout(call.timer);

@@ -21,7 +21,7 @@ export function comparedNode(
 }
 
 /** In a form that can be compared; `closed` where the broker ends the connection. In `topicId` stand names. */
-export async function answerOf(
+export async function responseOf(
   { port, topicIds, facts }: ComparedNode,
   { key, version, message }: { readonly key: number; readonly version: number; readonly message: object },
 ): Promise<unknown> {

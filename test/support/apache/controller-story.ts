@@ -10,7 +10,7 @@ import { until } from '../nodes/until.ts';
 import { assignedTopic, supportedFeatures } from '../worlds/controller-fixture.ts';
 
 /** A node that is broker and controller. */
-export interface StoryNode {
+export interface ScenarioNode {
   readonly port: number;
   readonly controllerPort: number;
   readonly logDirectory: string;
@@ -59,27 +59,27 @@ export function uuidOf(kind: string, id: number, number = 0): string {
   return `${kind}${letters[id % 52]}${letters[number]}`.padEnd(21, 'x').concat('A');
 }
 
-export class ControllerStory {
+export class ControllerScenario {
   /** What was asked and answered, epochs and ids replaced by what they stand for. */
   readonly told: unknown[] = [];
   readonly epochs = new Map<number, bigint[]>();
   #client: TestConnection;
-  readonly #node: StoryNode;
+  readonly #node: ScenarioNode;
   readonly #topicIds = new Map<string, string>();
   #clusterId = '';
   #start = 0;
 
-  private constructor(client: TestConnection, node: StoryNode) {
+  private constructor(client: TestConnection, node: ScenarioNode) {
     this.#client = client;
     this.#node = node;
   }
 
-  static async begin(node: StoryNode): Promise<ControllerStory> {
-    const story = new ControllerStory(await TestConnection.connect(node.controllerPort), node);
-    const cluster = await story.#client.call(60, 1, { includeClusterAuthorizedOperations: false, endpointType: 2 });
-    story.#clusterId = (cluster as { clusterId: string }).clusterId;
-    story.#start = await lastOffset(node);
-    return story;
+  static async begin(node: ScenarioNode): Promise<ControllerScenario> {
+    const scenario = new ControllerScenario(await TestConnection.connect(node.controllerPort), node);
+    const cluster = await scenario.#client.call(60, 1, { includeClusterAuthorizedOperations: false, endpointType: 2 });
+    scenario.#clusterId = (cluster as { clusterId: string }).clusterId;
+    scenario.#start = await lastOffset(node);
+    return scenario;
   }
 
   /** To the same node, which was started again meanwhile. */
@@ -95,7 +95,7 @@ export class ControllerStory {
   async register(id: number, options: Registration = {}): Promise<number> {
     const { incarnation = 0, previous = 'none', rack = null } = options;
     const last = this.epochs.get(id)?.at(-1) ?? -1n;
-    const answer = await this.send(62, options.version ?? 4, {
+    const response = await this.send(62, options.version ?? 4, {
       brokerId: id,
       clusterId: options.clusterId ?? this.#clusterId,
       incarnationId: uuidOf('incarnation', id, incarnation),
@@ -106,14 +106,14 @@ export class ControllerStory {
       logDirs: options.directories ?? [uuidOf('directory', id)],
       previousBrokerEpoch: previous === 'last' ? last : previous === 'wrong' ? 1n : -1n,
     });
-    const { errorCode, brokerEpoch } = answer as { errorCode: number; brokerEpoch: bigint };
+    const { errorCode, brokerEpoch } = response as { errorCode: number; brokerEpoch: bigint };
     if (errorCode === 0) this.epochs.set(id, [...(this.epochs.get(id) ?? []), brokerEpoch]);
     this.tell(`register ${id}`, { errorCode, isSame: errorCode === 0 && brokerEpoch === last });
     return errorCode;
   }
 
   async heartbeat(id: number, beat: Beat = {}): Promise<object> {
-    const answer = await this.send(63, 2, {
+    const response = await this.send(63, 2, {
       brokerId: id,
       brokerEpoch: this.epoch(id, beat.stale),
       currentMetadataOffset: beat.offset ?? caughtUp,
@@ -122,17 +122,17 @@ export class ControllerStory {
       offlineLogDirs: beat.offline ?? [],
       cordonedLogDirs: beat.cordoned === undefined ? [] : beat.cordoned,
     });
-    this.tell(`heartbeat ${id}`, answer);
-    return answer;
+    this.tell(`heartbeat ${id}`, response);
+    return response;
   }
 
   /** Asks until it may shut down: the controller's own broker must know, too, and says so when its next heartbeat is due. */
   async shutDown(id: number): Promise<void> {
     await until(async () => {
       const told = this.told.length;
-      const answer = (await this.heartbeat(id, { wantShutDown: true })) as { readonly shouldShutDown: boolean };
-      if (!answer.shouldShutDown) this.told.length = told;
-      return answer.shouldShutDown;
+      const response = (await this.heartbeat(id, { wantShutDown: true })) as { readonly shouldShutDown: boolean };
+      if (!response.shouldShutDown) this.told.length = told;
+      return response.shouldShutDown;
     });
   }
 
@@ -149,8 +149,9 @@ export class ControllerStory {
     configs: Readonly<Record<string, string>> = {},
   ): Promise<void> {
     const topic = assignedTopic(name, assignments, configs);
-    const answer = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
-    const [made] = (answer as { topics: { topicId: string; errorCode: number; errorMessage: string | null }[] }).topics;
+    const response = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
+    const [made] = (response as { topics: { topicId: string; errorCode: number; errorMessage: string | null }[] })
+      .topics;
     if (made?.errorCode === 0) this.#topicIds.set(name, made.topicId);
     this.tell(`create ${name}`, { errorCode: made?.errorCode, errorMessage: made?.errorMessage });
   }
@@ -158,16 +159,16 @@ export class ControllerStory {
   /** By number: where replicas come to lie is each controller's own choice, so only refusals can be told. */
   async create(name: string, numPartitions: number, replicationFactor: number): Promise<void> {
     const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] };
-    const answer = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
-    const [made] = (answer as { topics: { errorCode: number; errorMessage: string | null }[] }).topics;
+    const response = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
+    const [made] = (response as { topics: { errorCode: number; errorMessage: string | null }[] }).topics;
     this.tell(`create ${name}`, { errorCode: made?.errorCode, errorMessage: made?.errorMessage });
   }
 
   async grow(name: string, count: number, replicas: readonly (readonly number[])[] | null): Promise<void> {
     const assignments = replicas === null ? null : replicas.map((brokerIds) => ({ brokerIds }));
     const request = { topics: [{ name, count, assignments }], timeoutMs: 10_000, validateOnly: false };
-    const answer = await this.send(37, 3, request);
-    this.tell(`grow ${name} to ${count}`, answer);
+    const response = await this.send(37, 3, request);
+    this.tell(`grow ${name} to ${count}`, response);
   }
 
   async alterPartition(leader: number, wanted: readonly WantedIsr[], version = 3): Promise<void> {
@@ -183,8 +184,8 @@ export class ControllerStory {
         },
       ],
     }));
-    const answer = await this.send(56, version, { brokerId: leader, brokerEpoch: this.epoch(leader), topics });
-    this.tell(`alter ${leader}`, answer);
+    const response = await this.send(56, version, { brokerId: leader, brokerEpoch: this.epoch(leader), topics });
+    this.tell(`alter ${leader}`, response);
   }
 
   #withEpochs({ isr, stale }: WantedIsr): object[] {
@@ -194,8 +195,8 @@ export class ControllerStory {
   /** Messages of codes without a text of their own are each release's. */
   async elect(electionType: number, topic: string | null, partitions: readonly number[]): Promise<void> {
     const topicPartitions = topic === null ? null : [{ topic, partitions }];
-    const answer = await this.send(43, 2, { electionType, topicPartitions, timeoutMs: 10_000 });
-    const { errorCode, replicaElectionResults } = answer as {
+    const response = await this.send(43, 2, { electionType, topicPartitions, timeoutMs: 10_000 });
+    const { errorCode, replicaElectionResults } = response as {
       errorCode: number;
       replicaElectionResults: { topic: string; partitionResult: { partitionId: number; errorCode: number }[] }[];
     };
@@ -212,8 +213,8 @@ export class ControllerStory {
       name,
       topicId: idOf === undefined ? zeroUuid : this.topicId(idOf),
     }));
-    const answer = await this.send(20, 6, { topics, topicNames: [], timeoutMs: 10_000 });
-    const { responses } = answer as { responses: { name: string; topicId: string; errorMessage: string }[] };
+    const response = await this.send(20, 6, { topics, topicNames: [], timeoutMs: 10_000 });
+    const { responses } = response as { responses: { name: string; topicId: string; errorMessage: string }[] };
     const results = responses.map(({ name, topicId, errorMessage }) =>
       [name, this.#topicName(topicId), errorMessage].join(),
     );
@@ -227,8 +228,8 @@ export class ControllerStory {
     allowReplicationFactorChange = true,
   ): Promise<void> {
     const topics = [{ name, partitions: [{ partitionIndex, replicas }] }];
-    const answer = await this.send(45, 1, { timeoutMs: 10_000, allowReplicationFactorChange, topics });
-    this.tell(`reassign ${name}-${partitionIndex} ${replicas}`, answer);
+    const response = await this.send(45, 1, { timeoutMs: 10_000, allowReplicationFactorChange, topics });
+    this.tell(`reassign ${name}-${partitionIndex} ${replicas}`, response);
   }
 
   async listReassignments(wanted: Readonly<Record<string, readonly number[]>> | null): Promise<void> {
@@ -243,8 +244,8 @@ export class ControllerStory {
       partitions: indexes.map((partitionIndex) => ({ partitionIndex })),
     }));
     const directories = [{ id: directory, topics }];
-    const answer = await this.send(73, 0, { brokerId: id, brokerEpoch: this.epoch(id), directories });
-    this.tell(`assign ${id}`, answer);
+    const response = await this.send(73, 0, { brokerId: id, brokerEpoch: this.epoch(id), directories });
+    this.tell(`assign ${id}`, response);
   }
 
   /** A topic as clients see it (KIP-966), once the broker has read all that was written. */
@@ -261,9 +262,9 @@ export class ControllerStory {
   }
 
   async ask(title: string, key: number, version: number, message: object): Promise<object> {
-    const answer = await this.send(key, version, message);
-    this.tell(title, answer);
-    return answer;
+    const response = await this.send(key, version, message);
+    this.tell(title, response);
+    return response;
   }
 
   /** The records of the story, without those that tell of the controller's own node or of nothing. */
@@ -271,8 +272,8 @@ export class ControllerStory {
     // What is answered is committed, and so written; a moment for a broker that syncs behind its answer.
     await delay(50);
     const all = await readMetadataRecords(this.#node.logDirectory);
-    const ofStory = all.filter((record) => record.offset > this.#start && isOfStory(record));
-    return inOrder(ofStory.map((record) => this.#plain(record) as PlainRecord));
+    const ofScenario = all.filter((record) => record.offset > this.#start && isOfScenario(record));
+    return inOrder(ofScenario.map((record) => this.#plain(record) as PlainRecord));
   }
 
   /**
@@ -297,8 +298,8 @@ export class ControllerStory {
     return this.#client.call(key, version, message);
   }
 
-  tell(title: string, answer: unknown): void {
-    this.told.push([title, this.#plain(answer)]);
+  tell(title: string, response: unknown): void {
+    this.told.push([title, this.#plain(response)]);
   }
 
   #plain(value: unknown): unknown {
@@ -326,7 +327,7 @@ export class ControllerStory {
   }
 }
 
-async function lastOffset({ logDirectory }: StoryNode): Promise<number> {
+async function lastOffset({ logDirectory }: ScenarioNode): Promise<number> {
   return (await readMetadataRecords(logDirectory)).at(-1)?.offset ?? -1;
 }
 
@@ -354,7 +355,7 @@ function keyOf({ message }: PlainRecord): string {
   return `${message.topicId}-${message.partitionId}`;
 }
 
-function isOfStory({ apiKey, message }: ReadRecord): boolean {
+function isOfScenario({ apiKey, message }: ReadRecord): boolean {
   if (apiKey === noOpRecord) return false;
   return message.brokerId !== 1 && message.controllerId !== 1;
 }
@@ -365,10 +366,13 @@ export interface Told {
 }
 
 /** Tells a story and takes its brokers away again, so that the next one finds none. */
-export async function tellStory(story: (teller: ControllerStory) => Promise<void>, node: StoryNode): Promise<Told> {
-  const teller = await ControllerStory.begin(node);
+export async function runScenario(
+  scenario: (teller: ControllerScenario) => Promise<void>,
+  node: ScenarioNode,
+): Promise<Told> {
+  const teller = await ControllerScenario.begin(node);
   try {
-    await story(teller);
+    await scenario(teller);
     return { told: [...teller.told], records: await teller.records() };
   } finally {
     await teller.forget();

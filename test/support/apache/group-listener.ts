@@ -27,9 +27,9 @@ export class Listener {
 
   /** Says a request on a connection of its own and keeps the answer. */
   async say(label: string, key: number, version: number, message: object): Promise<Record<string, unknown>> {
-    const answer = await this.ask(key, version, message);
-    this.told.push([label, this.plain(answer)]);
-    return answer as Record<string, unknown>;
+    const response = await this.ask(key, version, message);
+    this.told.push([label, this.plain(response)]);
+    return response as Record<string, unknown>;
   }
 
   /** The same, without keeping the answer: for requests that wait for others. */
@@ -39,8 +39,8 @@ export class Listener {
     return client.call(key, version, message);
   }
 
-  keep(label: string, answer: object): void {
-    this.told.push([label, this.plain(answer)]);
+  keep(label: string, response: object): void {
+    this.told.push([label, this.plain(response)]);
   }
 
   /** From now on this text is told as `name`. */

@@ -62,7 +62,7 @@ export type JavaRequest =
     }
   | { readonly op: 'read'; readonly batch: string };
 
-export interface JavaAnswer {
+export interface JavaResponse {
   /** Base64, after all but `read`. */
   readonly batch?: string;
   /** After `read`. */
@@ -71,14 +71,14 @@ export interface JavaAnswer {
 }
 
 /** Runs all requests in one Java process; the answers come in the same order. */
-export async function askJava(requests: readonly JavaRequest[]): Promise<JavaAnswer[]> {
+export async function askJava(requests: readonly JavaRequest[]): Promise<JavaResponse[]> {
   const input = requests.map((request) => `${JSON.stringify(request)}\n`).join('');
   const { code, stdout, stderr } = await runTool(source, [], { input });
   if (code !== 0) throw new Error(`RecordBatches.java ended with status ${code}: ${stderr}`);
   return stdout
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => JSON.parse(line) as JavaAnswer);
+    .map((line) => JSON.parse(line) as JavaResponse);
 }
 
 export function toBase64(bytes: Uint8Array | null): string | null {

@@ -90,15 +90,15 @@ export class NodeClient {
 
   async requestTopics(topics: readonly object[], timeoutMs = 100_000): Promise<number[]> {
     const request = { topics, timeoutMs, validateOnly: false };
-    const answer = await this.wire.call<CreateTopicsResponse>(apiKey.CreateTopics, versions.createTopics, request);
-    return answer.topics.map(({ errorCode }) => errorCode);
+    const response = await this.wire.call<CreateTopicsResponse>(apiKey.CreateTopics, versions.createTopics, request);
+    return response.topics.map(({ errorCode }) => errorCode);
   }
 
   async deleteTopics(names: readonly string[]): Promise<number[]> {
     const topics = names.map((name) => ({ name }));
     const request = { topics, timeoutMs: 30_000 };
-    const answer = await this.wire.call<DeleteTopicsResponse>(apiKey.DeleteTopics, 6, request);
-    return answer.responses.map(({ errorCode }) => errorCode);
+    const response = await this.wire.call<DeleteTopicsResponse>(apiKey.DeleteTopics, 6, request);
+    return response.responses.map(({ errorCode }) => errorCode);
   }
 
   /** One batch of values, one of `count` records of `valueBytes`, or ready bytes. */
@@ -109,8 +109,8 @@ export class NodeClient {
     acks = -1,
   ): Promise<PartitionProduceResponse> {
     const records = batch instanceof Uint8Array ? batch : testBatch({ ...batch, timestampMs: Date.now() });
-    const answer = await produce(this.wire, [{ topic, partition, records }], acks);
-    return answer.responses[0].partitionResponses[0];
+    const response = await produce(this.wire, [{ topic, partition, records }], acks);
+    return response.responses[0].partitionResponses[0];
   }
 
   read(topic: string, partition = 0, offset = 0): Promise<ReadRecord[]> {
@@ -119,8 +119,8 @@ export class NodeClient {
 
   /** Error code of a fetch at `offset`. */
   async fetchError(topic: string, partition: number, offset = 0): Promise<number> {
-    const answer = await fetch(this.wire, topic, new Map([[partition, offset]]), { maxWaitMs: 0, minBytes: 0 });
-    return answer.responses[0].partitions[0].errorCode;
+    const response = await fetch(this.wire, topic, new Map([[partition, offset]]), { maxWaitMs: 0, minBytes: 0 });
+    return response.responses[0].partitions[0].errorCode;
   }
 
   /** Of the cluster, and of the topics that are named. */
@@ -131,16 +131,16 @@ export class NodeClient {
 
   /** -1: nobody leads it. */
   async leader(name: string, partition: number): Promise<number> {
-    const answer = await this.metadata(name);
-    return answer.topics[0].partitions.find(({ partitionIndex }) => partitionIndex === partition)!.leaderId;
+    const response = await this.metadata(name);
+    return response.topics[0].partitions.find(({ partitionIndex }) => partitionIndex === partition)!.leaderId;
   }
 
   /** `timestamp` -2: the log start, -1: its end. */
   async offset(topic: string, partition: number, timestamp: number): Promise<number> {
     const partitions = [{ partitionIndex: partition, currentLeaderEpoch: -1, timestamp: BigInt(timestamp) }];
     const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions }] };
-    const answer = await this.wire.call<ListOffsetsResponse>(apiKey.ListOffsets, 7, request);
-    const { errorCode, offset } = answer.topics[0].partitions[0];
+    const response = await this.wire.call<ListOffsetsResponse>(apiKey.ListOffsets, 7, request);
+    const { errorCode, offset } = response.topics[0].partitions[0];
     assert.equal(errorCode, errorCodes.NONE, `ListOffsets of ${topic}-${partition}`);
     return Number(offset);
   }
@@ -148,8 +148,8 @@ export class NodeClient {
   async deleteRecords(topic: string, partition: number, before: number): Promise<{ code: number; low: number }> {
     const partitions = [{ partitionIndex: partition, offset: BigInt(before) }];
     const request = { topics: [{ name: topic, partitions }], timeoutMs: 30_000 };
-    const answer = await this.wire.call<DeleteRecordsResponse>(apiKey.DeleteRecords, 2, request);
-    const { errorCode, lowWatermark } = answer.topics[0].partitions[0];
+    const response = await this.wire.call<DeleteRecordsResponse>(apiKey.DeleteRecords, 2, request);
+    const { errorCode, lowWatermark } = response.topics[0].partitions[0];
     return { code: errorCode, low: Number(lowWatermark) };
   }
 
@@ -165,15 +165,15 @@ export class NodeClient {
   private async alterConfigs(resourceType: number, resourceName: string, configs: Configs): Promise<number> {
     const changes = Object.entries(configs).map(([name, value]) => ({ name, configOperation: 0, value }));
     const request = { resources: [{ resourceType, resourceName, configs: changes }], validateOnly: false };
-    const answer = await this.wire.call<IncrementalAlterConfigsResponse>(apiKey.IncrementalAlterConfigs, 1, request);
-    return answer.responses[0].errorCode;
+    const response = await this.wire.call<IncrementalAlterConfigsResponse>(apiKey.IncrementalAlterConfigs, 1, request);
+    return response.responses[0].errorCode;
   }
 
   /** Error codes by partition. */
   async moveLogs(path: string, topic: string, partitions: readonly number[]): Promise<number[]> {
     const dirs = [{ path, topics: [{ name: topic, partitions }] }];
-    const answer = await this.wire.call<AlterReplicaLogDirsResponse>(apiKey.AlterReplicaLogDirs, 2, { dirs });
-    const found = answer.results.flatMap((result) => result.partitions);
+    const response = await this.wire.call<AlterReplicaLogDirsResponse>(apiKey.AlterReplicaLogDirs, 2, { dirs });
+    const found = response.results.flatMap((result) => result.partitions);
     return partitions.map((index) => found.find(({ partitionIndex }) => partitionIndex === index)!.errorCode);
   }
 
@@ -190,8 +190,8 @@ export class NodeClient {
   }
 
   async logDirs(): Promise<DescribeLogDirsResponse['results']> {
-    const answer = await this.wire.call<DescribeLogDirsResponse>(apiKey.DescribeLogDirs, 5, { topics: null });
-    return answer.results;
+    const response = await this.wire.call<DescribeLogDirsResponse>(apiKey.DescribeLogDirs, 5, { topics: null });
+    return response.results;
   }
 }
 
@@ -265,8 +265,8 @@ export function newProducerId(port: number): Promise<{ producerId: bigint; produ
   const request = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
   return once(port, async ({ wire }) => {
     for (;;) {
-      const answer = await wire.call<InitProducerIdResponse>(apiKey.InitProducerId, versions.initProducerId, request);
-      const { errorCode, producerId, producerEpoch } = answer;
+      const response = await wire.call<InitProducerIdResponse>(apiKey.InitProducerId, versions.initProducerId, request);
+      const { errorCode, producerId, producerEpoch } = response;
       if (errorCode === errorCodes.NONE) return { producerId, producerEpoch };
       await sleep(20);
     }

@@ -56,11 +56,11 @@ export class ConsumerMember {
   async beat(more: Init<ConsumerGroupHeartbeatRequest> = {}): Promise<void> {
     const { group, memberId, instanceId = null } = this.membership;
     const request = { groupId: group, memberId, memberEpoch: this.epoch, instanceId, ...more };
-    const answer = await this.client.call(apiKey.ConsumerGroupHeartbeat, request, { coordinatorOf: { group } });
-    refuseError(answer.errorCode, `heartbeat of ${memberId}`, answer.errorMessage);
-    this.epoch = answer.memberEpoch;
-    this.intervalMs = answer.heartbeatIntervalMs;
-    this.assigned = answer.assignment?.topicPartitions ?? this.assigned;
+    const response = await this.client.call(apiKey.ConsumerGroupHeartbeat, request, { coordinatorOf: { group } });
+    refuseError(response.errorCode, `heartbeat of ${memberId}`, response.errorMessage);
+    this.epoch = response.memberEpoch;
+    this.intervalMs = response.heartbeatIntervalMs;
+    this.assigned = response.assignment?.topicPartitions ?? this.assigned;
   }
 
   /** Stops sending heartbeats. */

@@ -43,7 +43,7 @@ export class LoadProducer {
   readonly acknowledged: Acknowledged[] = [];
   /** Values whose fate is unknown: their connection broke, and they were not sent again. */
   readonly unknown: string[] = [];
-  #unanswered: Batch[] = [];
+  #pending: Batch[] = [];
   #nextNumber = 0;
   #nextSequence = 0;
   #producerId = -1n;
@@ -59,8 +59,8 @@ export class LoadProducer {
     const client = await TestConnection.connect(port);
     try {
       if (this.options.idempotent && this.#producerId === -1n) await this.#initialise(client);
-      const again = this.#unanswered;
-      this.#unanswered = [];
+      const again = this.#pending;
+      this.#pending = [];
       const inFlight = new Set<Promise<void>>();
       while (again.length > 0 || !this.#isEnding) {
         const request = this.#send(client, again.shift() ?? this.#nextBatch()).then(onAcknowledged);
@@ -76,8 +76,8 @@ export class LoadProducer {
     } catch (error) {
       if (!(wasClosed(error) || error instanceof LeaderGone)) throw error;
       if (!this.options.idempotent) {
-        this.unknown.push(...this.#unanswered.flatMap(({ values }) => values));
-        this.#unanswered = [];
+        this.unknown.push(...this.#pending.flatMap(({ values }) => values));
+        this.#pending = [];
       }
     } finally {
       client.close();
@@ -99,8 +99,8 @@ export class LoadProducer {
   async #initialise(client: TestConnection): Promise<void> {
     const request = { transactionalId: null, transactionTimeoutMs: 0, producerId: -1n, producerEpoch: -1 };
     for (;;) {
-      const answer = await client.call(apiKey.InitProducerId, initProducerIdVersion, request);
-      const { errorCode, producerId, producerEpoch } = answer as InitProducerIdResponse;
+      const response = await client.call(apiKey.InitProducerId, initProducerIdVersion, request);
+      const { errorCode, producerId, producerEpoch } = response as InitProducerIdResponse;
       this.#producerId = producerId;
       this.#producerEpoch = producerEpoch;
       if (errorCode === errorCodes.NONE) return;
@@ -120,7 +120,7 @@ export class LoadProducer {
 
   async #send(client: TestConnection, batch: Batch): Promise<void> {
     const { name, topic, partition, idempotent, recordBytes = defaultRecordBytes } = this.options;
-    this.#unanswered.push(batch);
+    this.#pending.push(batch);
     const identity = { producerId: this.#producerId, producerEpoch: this.#producerEpoch, baseSequence: batch.sequence };
     const builder = new BatchBuilder(idempotent ? identity : {});
     const nowMs = Date.now();
@@ -134,7 +134,7 @@ export class LoadProducer {
     const { errorCode, baseOffset } = response.responses[0].partitionResponses[0];
     if (errorCode === errorCodes.NOT_LEADER_OR_FOLLOWER) throw new LeaderGone();
     if (errorCode !== 0) throw new Error(`${name}: batch of sequence ${batch.sequence}: error ${errorCode}`);
-    this.#unanswered.splice(this.#unanswered.indexOf(batch), 1);
+    this.#pending.splice(this.#pending.indexOf(batch), 1);
     batch.values.forEach((value, index) => {
       this.acknowledged.push({ offset: Number(baseOffset) + index, value });
     });

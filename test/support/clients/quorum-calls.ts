@@ -16,9 +16,9 @@ export interface QuorumView {
 /** The quorum as its leader describes it; null where the node at `port` does not lead, and is no broker that asks it. */
 export async function describeQuorum(port: number): Promise<QuorumView | null> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
-  const answer = await callOnce<DescribeQuorumResponse>(port, apiKey.DescribeQuorum, 1, { topics });
-  const partition = answer.topics[0]?.partitions[0];
-  if (answer.errorCode !== 0 || partition === undefined || partition.errorCode !== 0) return null;
+  const response = await callOnce<DescribeQuorumResponse>(port, apiKey.DescribeQuorum, 1, { topics });
+  const partition = response.topics[0]?.partitions[0];
+  if (response.errorCode !== 0 || partition === undefined || partition.errorCode !== 0) return null;
   return {
     leaderId: partition.leaderId,
     leaderEpoch: partition.leaderEpoch,
@@ -54,8 +54,8 @@ export async function informed(ports: readonly number[]): Promise<number> {
   const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
   for (const port of ports) {
     await eventually(async () => {
-      const answer = await callOnce<ApiVersionsResponse>(port, apiKey.ApiVersions, 3, software);
-      return Number(answer.finalizedFeaturesEpoch) >= highWatermark - 1;
+      const response = await callOnce<ApiVersionsResponse>(port, apiKey.ApiVersions, 3, software);
+      return Number(response.finalizedFeaturesEpoch) >= highWatermark - 1;
     }, `the broker at ${port} has read up to ${highWatermark}`);
   }
   return highWatermark;

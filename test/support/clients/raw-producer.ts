@@ -34,9 +34,9 @@ export class RawProducer {
   async init(identity: Partial<Identity> = {}, transactionTimeoutMs = 60_000) {
     for (;;) {
       const request = { transactionalId: this.transactionalId, transactionTimeoutMs, ...identity };
-      const answer = await this.client.call(apiKey.InitProducerId, request, this.options);
-      const { producerId, producerEpoch } = answer;
-      if (answer.errorCode !== concurrent) return { errorCode: answer.errorCode, producerId, producerEpoch };
+      const response = await this.client.call(apiKey.InitProducerId, request, this.options);
+      const { producerId, producerEpoch } = response;
+      if (response.errorCode !== concurrent) return { errorCode: response.errorCode, producerId, producerEpoch };
     }
   }
 
@@ -48,8 +48,11 @@ export class RawProducer {
         v3AndBelowProducerEpoch: producerEpoch,
         v3AndBelowTopics: [{ name: this.topic, partitions: [...partitions] }],
       };
-      const answer = await this.client.call(apiKey.AddPartitionsToTxn, request, { ...this.options, newestVersion: 3 });
-      const codes = codesOf(answer.resultsByTopicV3AndBelow);
+      const response = await this.client.call(apiKey.AddPartitionsToTxn, request, {
+        ...this.options,
+        newestVersion: 3,
+      });
+      const codes = codesOf(response.resultsByTopicV3AndBelow);
       if (!codes.includes(concurrent)) return codes;
     }
   }
@@ -59,8 +62,8 @@ export class RawProducer {
     for (;;) {
       const topics = [{ name: this.topic, partitions: [...partitions] }];
       const request = { transactions: [{ transactionalId: this.transactionalId, ...identity, verifyOnly, topics }] };
-      const answer = await this.client.call(apiKey.AddPartitionsToTxn, request, { ...this.options, newestVersion });
-      const codes = answer.resultsByTransaction.flatMap(({ topicResults }) => codesOf(topicResults));
+      const response = await this.client.call(apiKey.AddPartitionsToTxn, request, { ...this.options, newestVersion });
+      const codes = response.resultsByTransaction.flatMap(({ topicResults }) => codesOf(topicResults));
       if (!codes.includes(concurrent)) return codes;
     }
   }
@@ -86,8 +89,8 @@ export class RawProducer {
     const request = { transactionalId: this.transactionalId, groupId, ...identity, topics };
     for (;;) {
       const options = { coordinatorOf: { group: groupId }, newestVersion };
-      const answer = await this.client.call(apiKey.TxnOffsetCommit, request, options);
-      const code = answer.topics[0]!.partitions[0]!.errorCode;
+      const response = await this.client.call(apiKey.TxnOffsetCommit, request, options);
+      const code = response.topics[0]!.partitions[0]!.errorCode;
       if (code !== concurrent && code !== errorCode.COORDINATOR_LOAD_IN_PROGRESS) return code;
     }
   }
@@ -95,9 +98,13 @@ export class RawProducer {
   async end({ producerId, producerEpoch }: Identity, committed: boolean, newestVersion = 5) {
     for (;;) {
       const request = { transactionalId: this.transactionalId, producerId, producerEpoch, committed };
-      const answer = await this.client.call(apiKey.EndTxn, request, { ...this.options, newestVersion });
-      if (answer.errorCode !== concurrent) {
-        return { errorCode: answer.errorCode, producerId: answer.producerId, producerEpoch: answer.producerEpoch };
+      const response = await this.client.call(apiKey.EndTxn, request, { ...this.options, newestVersion });
+      if (response.errorCode !== concurrent) {
+        return {
+          errorCode: response.errorCode,
+          producerId: response.producerId,
+          producerEpoch: response.producerEpoch,
+        };
       }
     }
   }

@@ -67,10 +67,10 @@ export async function readKeyed(
       sessionEpoch: -1,
       topics: [{ topic, partitions: [asked] }],
     })) as FetchResponse;
-    const [answer] = response.responses[0].partitions;
-    if (answer.errorCode !== 0) throw new Error(`fetch of ${topic}-${partition} at ${next}: error ${answer.errorCode}`);
-    if (BigInt(next) >= answer.highWatermark) return records;
-    const batches = splitBatches(answer.records ?? new Uint8Array(0));
+    const [result] = response.responses[0].partitions;
+    if (result.errorCode !== 0) throw new Error(`fetch of ${topic}-${partition} at ${next}: error ${result.errorCode}`);
+    if (BigInt(next) >= result.highWatermark) return records;
+    const batches = splitBatches(result.records ?? new Uint8Array(0));
     if (batches.length === 0) throw new Error(`nothing at ${next} of ${topic}-${partition}, below its high watermark`);
     for (const batch of batches) {
       for (const record of recordsOf(batch, encoding)) {

@@ -54,12 +54,12 @@ export class ScriptedBroker implements AsyncDisposable {
     socket.on('error', () => socket.destroy());
     let turn: Promise<void> = Promise.resolve();
     const frames = new FrameAssembler(64 * 1024 * 1024, (frame) => {
-      turn = turn.then(() => this.#answer(socket, frame, script));
+      turn = turn.then(() => this.#respond(socket, frame, script));
     });
     socket.on('data', (bytes) => frames.take(bytes));
   }
 
-  async #answer(socket: Socket, frame: Uint8Array, script: Script): Promise<void> {
+  async #respond(socket: Socket, frame: Uint8Array, script: Script): Promise<void> {
     const key = (frame[0]! << 8) + frame[1]!;
     const version = (frame[2]! << 8) + frame[3]!;
     const row = apiRow(key)!;
@@ -68,8 +68,8 @@ export class ScriptedBroker implements AsyncDisposable {
     const message = (await row.loadRequest()).decode(reader, version);
     const request = { key, version, correlationId, message, socket };
     this.requests.push(request);
-    const answer = (await script(request)) ?? (key === apiKey.ApiVersions ? allVersions() : null);
-    if (answer !== null) socket.write(await answerFrame(key, version, correlationId, answer));
+    const response = (await script(request)) ?? (key === apiKey.ApiVersions ? allVersions() : null);
+    if (response !== null) socket.write(await respondToFrame(key, version, correlationId, response));
   }
 }
 
@@ -78,17 +78,17 @@ function allVersions(): object {
   return { apiKeys: keys.map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion })) };
 }
 
-export async function answerFrame(
+export async function respondToFrame(
   key: number,
   version: number,
   correlationId: number,
-  answer: object,
+  response: object,
 ): Promise<Buffer> {
   const row = apiRow(key)!;
   const writer = new Writer();
   writer.int32(correlationId);
   if (row.responseHeaderVersion(version) === 1) writer.uvarint(0);
-  (await row.loadResponse()).encode(writer, answer, version);
+  (await row.loadResponse()).encode(writer, response, version);
   const body = writer.toBytes();
   const frame = Buffer.alloc(4 + body.length);
   frame.writeInt32BE(body.length);

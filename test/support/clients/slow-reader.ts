@@ -72,14 +72,14 @@ export async function readSlowly(t: TestLife, port: number): Promise<SlowReader>
   const begun = once(reader.socket, 'pause');
   reader.socket.once('data', () => reader.socket.pause());
   const offsets = new Map(Array.from({ length: riverPartitions }, (_, partition) => [partition, 0]));
-  const answer = fetch(reader, river, offsets, { partitionMaxBytes: 4 << 20 });
+  const response = fetch(reader, river, offsets, { partitionMaxBytes: 4 << 20 });
   // Whoever waits for it hears of it.
-  answer.catch(() => {});
+  response.catch(() => {});
   await begun;
   return {
     read() {
       reader.socket.resume();
-      return answer;
+      return response;
     },
   };
 }

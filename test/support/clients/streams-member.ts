@@ -9,9 +9,9 @@ export async function joinAsStreams(client: Client, group: string, topic: string
   const topology = { epoch: 0, subtopologies: [reading('0', [topic])] };
   const thread = new StreamsThread({ groupId: group, memberId: 'a-member' }, { topology, processId: 'a-process' });
   await until(async () => {
-    const answer = await client.call(apiKey.StreamsGroupHeartbeat, thread.heartbeat(), { coordinatorOf: { group } });
-    assert.equal(answer.errorCode, 0, answer.errorMessage ?? '');
-    thread.hear(answer);
+    const response = await client.call(apiKey.StreamsGroupHeartbeat, thread.heartbeat(), { coordinatorOf: { group } });
+    assert.equal(response.errorCode, 0, response.errorMessage ?? '');
+    thread.hear(response);
     return thread.told.size > 0;
   });
 }

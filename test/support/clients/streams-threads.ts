@@ -43,10 +43,10 @@ export class StreamsThread {
   }
 
   /** Takes an answer without an error. */
-  hear({ memberEpoch = 0, endpointInformationEpoch = 0, ...answer }: Init<StreamsGroupHeartbeatResponse>): void {
+  hear({ memberEpoch = 0, endpointInformationEpoch = 0, ...response }: Init<StreamsGroupHeartbeatResponse>): void {
     this.epoch = memberEpoch;
     this.endpointEpoch = endpointInformationEpoch;
-    if (answer.activeTasks) this.told = new Map(eachTask(answer as Parameters<typeof eachTask>[0]));
+    if (response.activeTasks) this.told = new Map(eachTask(response as Parameters<typeof eachTask>[0]));
   }
 
   /** It was fenced, and joins again without tasks. */

@@ -3,12 +3,12 @@ import { connect, type Socket } from 'node:net';
 import { requestHead } from '#engine/protocol/request-head.ts';
 import type { ApiKey } from '../../../client/api.ts';
 import { ClientConnection } from '../../../client/connection.ts';
-import { NoAnswer } from '../../../client/errors.ts';
+import { NoResponse } from '../../../client/errors.ts';
 import { defaultSettings } from '../../../client/settings.ts';
 import { patienceMs } from '../nodes/until.ts';
 
 const clientId = 'test-wire';
-const options = { ...defaultSettings, clientId, requestTimeoutMs: patienceMs, maxAnswerBytes: 0x7fff_ffff };
+const options = { ...defaultSettings, clientId, requestTimeoutMs: patienceMs, maxResponseBytes: 0x7fff_ffff };
 
 /** One connection of the client. It asks for no versions: tests count and order what brokers are sent. */
 export class TestConnection {
@@ -45,28 +45,33 @@ export class TestConnection {
     void this.#connection.close();
   }
 
-  /** Sends what the API's codec takes, whether it makes sense or not. Rejects with NoAnswer. */
+  /** Sends what the API's codec takes, whether it makes sense or not. Rejects with NoResponse. */
   call<Res = object>(key: number, version: number, message: object): Promise<Res> {
     return this.#connection.call(key as ApiKey, version, message) as Promise<Res>;
   }
 
   /** Sends a body as it is, and answers the answer's body. */
   async exchange(key: number, version: number, body: Uint8Array): Promise<Buffer> {
-    const answer = await this.#connection.exchange(key, version, body);
-    return Buffer.from(answer.buffer, answer.byteOffset, answer.byteLength);
+    const response = await this.#connection.exchange(key, version, body);
+    return Buffer.from(response.buffer, response.byteOffset, response.byteLength);
   }
 }
 
 /** Whether a request has no answer because its connection was closed, by either side. */
-export function wasClosed(error: unknown): error is NoAnswer {
-  return error instanceof NoAnswer && (error.reason === 'disconnected' || error.reason === 'closed');
+export function wasClosed(error: unknown): error is NoResponse {
+  return error instanceof NoResponse && (error.reason === 'disconnected' || error.reason === 'closed');
 }
 
 /** One request to a node, over a connection of its own. */
-export async function callOnce<Answer>(port: number, key: number, version: number, message: object): Promise<Answer> {
+export async function callOnce<Response>(
+  port: number,
+  key: number,
+  version: number,
+  message: object,
+): Promise<Response> {
   const client = await TestConnection.connect(port);
   try {
-    return await client.call<Answer>(key, version, message);
+    return await client.call<Response>(key, version, message);
   } finally {
     client.close();
   }

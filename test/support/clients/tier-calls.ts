@@ -24,8 +24,8 @@ export const eagerTier = {
 export async function lookUp(wire: TestConnection, topic: string, partitionIndex: number, at: number) {
   const topics = [{ name: topic, partitions: [{ partitionIndex, currentLeaderEpoch: -1, timestamp: BigInt(at) }] }];
   const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 100_000 };
-  const answer = await wire.call<ListOffsetsResponse>(apiKey.ListOffsets, 11, request);
-  const { errorCode, offset, timestamp, leaderEpoch } = answer.topics[0].partitions[0];
+  const response = await wire.call<ListOffsetsResponse>(apiKey.ListOffsets, 11, request);
+  const { errorCode, offset, timestamp, leaderEpoch } = response.topics[0].partitions[0];
   return { errorCode, offset: Number(offset), timestampMs: Number(timestamp), leaderEpoch };
 }
 

@@ -28,23 +28,23 @@ export class TopicMaker {
 
   async #make(client: TestConnection, name: string): Promise<void> {
     const request = { topics: [{ name, numPartitions: 2, replicationFactor: 1 }], timeoutMs: 30_000 };
-    const answer = (await client.call(apiKey.CreateTopics, 7, request)) as CreateTopicsResponse;
-    assert.equal(answer.topics[0].errorCode, 0, name);
-    this.made.set(name, answer.topics[0].topicId);
+    const response = (await client.call(apiKey.CreateTopics, 7, request)) as CreateTopicsResponse;
+    assert.equal(response.topics[0].errorCode, 0, name);
+    this.made.set(name, response.topics[0].topicId);
   }
 
   async #remove(client: TestConnection, name: string): Promise<void> {
     // Until it is answered, nobody knows whether it is there.
     this.made.delete(name);
     const request = { topics: [{ name, topicId: null }], timeoutMs: 30_000 };
-    const answer = (await client.call(apiKey.DeleteTopics, 6, request)) as DeleteTopicsResponse;
-    assert.equal(answer.responses[0].errorCode, 0, name);
+    const response = (await client.call(apiKey.DeleteTopics, 6, request)) as DeleteTopicsResponse;
+    assert.equal(response.responses[0].errorCode, 0, name);
     this.deleted.add(name);
   }
 
   async check(client: TestConnection): Promise<void> {
-    const answer = (await client.call(apiKey.Metadata, 12, { topics: null })) as MetadataResponse;
-    const there = new Map(answer.topics.map(({ name, topicId }) => [name ?? '', topicId]));
+    const response = (await client.call(apiKey.Metadata, 12, { topics: null })) as MetadataResponse;
+    const there = new Map(response.topics.map(({ name, topicId }) => [name ?? '', topicId]));
     for (const [name, id] of this.made) assert.equal(there.get(name), id, `topic ${name} was made and is not there`);
     for (const name of this.deleted) assert.ok(!there.has(name), `topic ${name} was deleted and is there`);
   }

@@ -34,14 +34,14 @@ async function pass(target: string, asked: IncomingMessage, reply: ServerRespons
   }
   if (fault !== null && 'until' in fault) await fault.until;
   if (reply.destroyed || (fault !== null && 'cut' in fault && fault.cut === 'request')) return void reply.destroy();
-  const passed = request(target, { method: asked.method, path: asked.url, headers: asked.headers }, (answer) => {
-    answer.on('error', () => reply.destroy());
-    if (fault !== null && 'cut' in fault) return void answer.resume().on('end', () => reply.destroy());
-    reply.writeHead(answer.statusCode ?? 502, answer.headers);
-    if (fault === null || !('afterBytes' in fault)) return void answer.pipe(reply);
+  const passed = request(target, { method: asked.method, path: asked.url, headers: asked.headers }, (response) => {
+    response.on('error', () => reply.destroy());
+    if (fault !== null && 'cut' in fault) return void response.resume().on('end', () => reply.destroy());
+    reply.writeHead(response.statusCode ?? 502, response.headers);
+    if (fault === null || !('afterBytes' in fault)) return void response.pipe(reply);
     const pieces: Buffer[] = [];
-    answer.on('data', (piece) => pieces.push(piece));
-    answer.on('end', () => {
+    response.on('data', (piece) => pieces.push(piece));
+    response.on('end', () => {
       reply.write(
         Buffer.concat(pieces).subarray(0, fault.afterBytes),
         () => fault.next === 'cut' && reply.socket?.end(),

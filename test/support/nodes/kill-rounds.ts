@@ -20,7 +20,7 @@ const indexIntervalBytes = 4096;
 /** A clean stop, and files that must then be complete, after so many rounds. */
 const roundsBetweenStops = 5;
 /** Batches in flight of a producer times records of a batch. */
-const mostUnaccounted = 5 * 3;
+const maxUnaccounted = 5 * 3;
 
 export interface KillRounds {
   readonly rounds: number;
@@ -104,7 +104,7 @@ class Run {
     appendFileSync(torn, tornTail(round, readFileSync(torn), this.#random));
     const tornBytes = statSync(torn).size;
     await node.restart();
-    await this.#checkNode(mostUnaccounted);
+    await this.#checkNode(maxUnaccounted);
     assert.ok(statSync(torn).size < tornBytes, `round ${round}: the torn tail of ${torn} is cut`);
     this.#tornTailsCut++;
     if (round % roundsBetweenStops < roundsBetweenStops - 1) this.#checkFiles(false);

@@ -67,7 +67,7 @@ export async function startOauthProvider(t: { after(run: () => void): void }): P
       response.end(JSON.stringify({ keys }));
       return;
     }
-    if (pages.answer(request, response)) return;
+    if (pages.respond(request, response)) return;
     tokenRequests++;
     if (provider.isOut) {
       response.writeHead(503).end();

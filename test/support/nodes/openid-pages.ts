@@ -18,7 +18,7 @@ export class OpenIdPages {
   }
 
   /** Returns false if the request is for something else. */
-  answer(request: IncomingMessage, response: ServerResponse): boolean {
+  respond(request: IncomingMessage, response: ServerResponse): boolean {
     const issuer = this.options.issuer();
     const { pathname, searchParams } = new URL(request.url ?? '/', issuer);
     if (pathname === '/.well-known/openid-configuration') {

@@ -72,13 +72,13 @@ function readSample(line: string): ScrapedSample {
   return { name: match[1]!, labels, value };
 }
 
-export interface PageAnswer {
+export interface PageResponse {
   readonly status: number;
   readonly text: string;
   readonly contentType: string;
 }
 
-export async function getPage(port: number, path: string, accept = 'text/plain'): Promise<PageAnswer> {
+export async function getPage(port: number, path: string, accept = 'text/plain'): Promise<PageResponse> {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { accept, connection: 'close' } });
   const contentType = response.headers.get('content-type') ?? '';
   return { status: response.status, text: await response.text(), contentType };

@@ -53,6 +53,6 @@ export function saslClient(
 }
 
 /** The same for one of our clients. */
-export function ownLogIn(mechanism: string, options: Readonly<Record<string, string>> = admin): SaslClients {
+export function ownAuthentication(mechanism: string, options: Readonly<Record<string, string>> = admin): SaslClients {
   return saslClients({ mechanism, jaas: jaas(mechanism, options), digests });
 }

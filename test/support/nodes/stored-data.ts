@@ -37,9 +37,9 @@ async function groupOffsets(client: TestConnection): Promise<Record<string, numb
   const groups = storedGroups.map((groupId) => ({ groupId, topics: [{ name: 'codec-none', partitionIndexes: [0] }] }));
   const offsets: Record<string, number> = {};
   await until(async () => {
-    const answer = (await client.call(apiKey.OffsetFetch, 8, { groups })) as OffsetFetchResponse;
-    if (answer.groups.some((group) => group.errorCode !== errorCode.NONE)) return false;
-    for (const { groupId, topics } of answer.groups) {
+    const response = (await client.call(apiKey.OffsetFetch, 8, { groups })) as OffsetFetchResponse;
+    if (response.groups.some((group) => group.errorCode !== errorCode.NONE)) return false;
+    for (const { groupId, topics } of response.groups) {
       offsets[groupId] = Number(topics[0]!.partitions[0]!.committedOffset);
     }
     return true;

@@ -47,9 +47,9 @@ export async function checkStoredDelays(bootstrap: string): Promise<void> {
   await using producer = client.producer();
   for (const topic of topics) {
     await until(async () => {
-      const answer = await producer.send({ topic, value: 'more', headers: after('1000') }).catch(String);
-      assert.match(String(answer), /POLICY_VIOLATION/);
-      return /has 1 waiting records/.test(String(answer));
+      const response = await producer.send({ topic, value: 'more', headers: after('1000') }).catch(String);
+      assert.match(String(response), /POLICY_VIOLATION/);
+      return /has 1 waiting records/.test(String(response));
     }, `one record waits in ${topic}`);
   }
   const found = await Promise.all([...topics, 'dlq.stored'].map((topic) => valuesIn(client, topic)));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
-import { readCatalogue } from '../../../client/remote-metadata.ts';
+import { readCatalog } from '../../../client/remote-metadata.ts';
 import type { ListedSegment } from '../../../engine/remote/partition-catalogue.ts';
 import { segmentState } from '../../../engine/remote/segment-metadata.ts';
 import { until } from './until.ts';
@@ -72,7 +72,7 @@ export class TieredTopic {
   }
 
   async segments(): Promise<ListedSegment[]> {
-    const partitions = [...(await readCatalogue(this.client)).partitions()];
+    const partitions = [...(await readCatalog(this.client)).partitions()];
     return partitions.filter(({ partition }) => partition.topic === this.name).flatMap(({ segments }) => segments);
   }
 

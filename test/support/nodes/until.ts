@@ -14,21 +14,21 @@ export async function until(isSo: () => boolean | Promise<boolean>, what = Strin
   }
 }
 
-type NoAnswerYet = null | undefined | false;
+type NoResponseYet = null | undefined | false;
 
 /**
  * Asks until there is an answer, and returns it. An error counts as none, for nodes may be starting or be killed
  * meanwhile; but an assertion that fails ends the wait, and so does what a broker refuses.
  */
 export async function eventually<T>(
-  ask: () => Promise<T | NoAnswerYet> | T | NoAnswerYet,
+  ask: () => Promise<T | NoResponseYet> | T | NoResponseYet,
   what = String(ask),
 ): Promise<T> {
   const giveUpAtMs = performance.now() + patienceMs;
   for (let cause: unknown; ; await sleep(20)) {
     try {
-      const answer = await ask();
-      if (answer !== null && answer !== undefined && answer !== false) return answer;
+      const response = await ask();
+      if (response !== null && response !== undefined && response !== false) return response;
     } catch (error) {
       if (error instanceof AssertionError || error instanceof KafkaError) throw error;
       cause = error;
@@ -38,11 +38,11 @@ export async function eventually<T>(
 }
 
 /** Waits until an HTTP server answers there, with whatever status. */
-export async function untilAnswers(url: string): Promise<void> {
-  const answers = (): Promise<boolean> =>
+export async function untilResponds(url: string): Promise<void> {
+  const respondsTo = (): Promise<boolean> =>
     fetch(url).then(
       () => true,
       () => false,
     );
-  await eventually(answers, `${url} answers`);
+  await eventually(respondsTo, `${url} answers`);
 }

@@ -1,5 +1,5 @@
 /** The fewest properties that make a valid node. It is never started with them. */
-export const leastProperties = {
+export const minProperties = {
   'process.roles': 'broker,controller',
   'node.id': '1',
   listeners: 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',

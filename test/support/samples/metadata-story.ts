@@ -6,7 +6,7 @@ import { loadMetadataRecordCodec } from '../../../engine/quorum/metadata-record-
 import { controlBatch, MetadataBatchWriter } from '../../../engine/quorum/raft-records.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 
-export const storyTopic = { name: 'foo', id: 'mr3ab-Z_Qk2x012345678w' } as const;
+export const scenarioTopic = { name: 'foo', id: 'mr3ab-Z_Qk2x012345678w' } as const;
 const gone = 'AAAAAAAAAAAAAAAAAAAAZw';
 const directories = ['5nT2QsxGRRGyV5wqmiSQGw', 'l2s7HfxDQ2abQ9hwNNLHsA', 'VfcbXJd7S6ScOPpvJ9dBxg'];
 
@@ -22,7 +22,7 @@ const supported = [
 
 const partition = (partitionId: number, leader: number) => ({
   partitionId,
-  topicId: storyTopic.id,
+  topicId: scenarioTopic.id,
   replicas: [1, 2, 3],
   isr: [1, 2],
   removingReplicas: partitionId === 1 ? [3] : [],
@@ -59,13 +59,13 @@ const steps: readonly Step[] = [
     [recordKey.registerController, 0, { controllerId: 1, incarnationId: gone, endPoints, features: supported }],
   ],
   [
-    [recordKey.topic, 0, { name: storyTopic.name, topicId: storyTopic.id }],
+    [recordKey.topic, 0, { name: scenarioTopic.name, topicId: scenarioTopic.id }],
     ...[0, 1, 2].map((id) => [recordKey.partition, 1, partition(id, 1)] as const),
     [recordKey.topic, 0, { name: 'gone', topicId: gone }],
     [recordKey.partition, 1, { ...partition(0, 2), topicId: gone }],
   ],
   [
-    [recordKey.partitionChange, 0, { partitionId: 2, topicId: storyTopic.id, leader: -1, isr: [2] }],
+    [recordKey.partitionChange, 0, { partitionId: 2, topicId: scenarioTopic.id, leader: -1, isr: [2] }],
     [recordKey.removeTopic, 0, { topicId: gone }],
   ],
   [
@@ -146,7 +146,7 @@ const steps: readonly Step[] = [
   ],
 ];
 
-export async function writeMetadataStory(path: string): Promise<void> {
+export async function writeMetadataScenario(path: string): Promise<void> {
   const codec = await loadMetadataRecordCodec();
   const writer = new MetadataBatchWriter(checksum, codec);
   const leader = { kind: 'leader-change', leaderId: 1, voters: [], granting: [] } as const;

@@ -15,7 +15,7 @@ const networks = [
 ];
 const operations = Object.values(aclOperation);
 
-export interface AccessQuestion {
+export interface AccessRequest {
   readonly user: string;
   readonly host: string;
   readonly operation: number;
@@ -41,7 +41,7 @@ export function randomRule(random: SeededRandom, id: string): AccessRule {
   };
 }
 
-export function randomQuestion(random: SeededRandom): AccessQuestion {
+export function randomRequest(random: SeededRandom): AccessRequest {
   return {
     user: pick(random, users),
     host: pick(random, hosts),

@@ -163,11 +163,11 @@ async function stage(log: PartitionLog, bytes: Uint8Array): Promise<void> {
 export async function batchesOf(log: PartitionLog, maxBytes = 700): Promise<Uint8Array[]> {
   const batches: Uint8Array[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    const answer = await readFrom(log, offset, maxBytes);
-    if (answer === 'out-of-range') throw new Error(`offset ${offset} is out of range`);
-    if (answer.bytes.length === 0) break;
-    for (const batch of splitBatches(answer.bytes)) batches.push(Uint8Array.from(batch));
-    offset = answer.nextOffset;
+    const response = await readFrom(log, offset, maxBytes);
+    if (response === 'out-of-range') throw new Error(`offset ${offset} is out of range`);
+    if (response.bytes.length === 0) break;
+    for (const batch of splitBatches(response.bytes)) batches.push(Uint8Array.from(batch));
+    offset = response.nextOffset;
   }
   return batches;
 }

@@ -138,7 +138,7 @@ export class ConnectionFixture implements RequestHandler {
     const requestMaxBytes = options.requestMaxBytes ?? 100 * 1024 * 1024;
     this.connection = new Connection(this.memory, this, {
       requestMaxBytes,
-      logInMaxBytes: requestMaxBytes,
+      saslMaxReceiveBytes: requestMaxBytes,
       listenerName: 'PLAINTEXT',
     });
     this.transport.attach(this.connection);
@@ -159,7 +159,7 @@ export class ConnectionFixture implements RequestHandler {
     this.started.push(exchange);
     const bytes = Buffer.from(exchange.bytes.subarray(exchange.start, exchange.end));
     this.requests.push(bytes);
-    if (this.options.echoes === true) exchange.answer([bytes]);
+    if (this.options.echoes === true) exchange.respond([bytes]);
     return true;
   }
 

@@ -11,16 +11,16 @@ import { noPatterns } from '../../../engine/base/patterns.ts';
 import type { Releases, Sendable } from '../../../engine/base/transport.ts';
 import type { ApiHandler } from '../../../engine/broker/api.ts';
 import { FetchSessionCache } from '../../../engine/broker/fetch-sessions.ts';
-import type { GroupAnswer, GroupQuestion } from '../../../engine/broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '../../../engine/broker/group-questions.ts';
 import { brokerHandlers } from '../../../engine/broker/handlers/table.ts';
-import { LongAnswers } from '../../../engine/broker/long-answers.ts';
-import type { PartitionQuestion } from '../../../engine/broker/partition-questions.ts';
+import { LongResponses } from '../../../engine/broker/long-answers.ts';
+import type { PartitionRequest } from '../../../engine/broker/partition-questions.ts';
 import type { FetchCall, ProduceCall } from '../../../engine/broker/ports.ts';
 import { ProducerIds } from '../../../engine/broker/producer-ids.ts';
 import { type ExchangePort, type Peer, Request } from '../../../engine/broker/request.ts';
 import type { BrokerServices, InternalTopic, LogDirectoryView } from '../../../engine/broker/services.ts';
 import { TrafficSample } from '../../../engine/broker/traffic-sample.ts';
-import type { TransactionAnswer, TransactionQuestion } from '../../../engine/broker/transaction-questions.ts';
+import type { TransactionRequest, TransactionResponse } from '../../../engine/broker/transaction-questions.ts';
 import { MetadataNeeds } from '../../../engine/metadata/columns/metadata-needs.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
@@ -44,13 +44,13 @@ export interface FakeBrokerOptions {
   /** Levels of more features than `metadata.version`. */
   readonly features?: Readonly<Record<string, number>>;
   /** Answers of the partitions' owners; by default one of success an item. */
-  readonly answer?: (owner: ThreadIndex, question: PartitionQuestion) => unknown;
+  readonly respond?: (owner: ThreadIndex, request: PartitionRequest) => unknown;
   /** Answers of those who keep groups; 'wait' for none until the test gives it. */
-  readonly groups?: (owner: ThreadIndex, question: GroupQuestion) => GroupAnswer | 'wait' | undefined;
+  readonly groups?: (owner: ThreadIndex, request: GroupRequest) => GroupResponse | 'wait' | undefined;
   /** Decides what clients may do. Without it, everything is allowed. */
   readonly authorizer?: Authorizer;
   /** Answers of those who keep transactional ids. */
-  readonly transactions?: (owner: ThreadIndex, question: TransactionQuestion) => TransactionAnswer | undefined;
+  readonly transactions?: (owner: ThreadIndex, request: TransactionRequest) => TransactionResponse | undefined;
 }
 
 export interface FakeTopic {
@@ -100,7 +100,7 @@ export class FakeExchange implements ExchangePort {
     });
   }
 
-  answer(parts: readonly Sendable[], releases?: Releases): void {
+  respond(parts: readonly Sendable[], releases?: Releases): void {
     this.reply = Buffer.concat(
       parts.map((part) => (part instanceof Uint8Array ? part : new Uint8Array(part.lengthBytes))),
     );
@@ -137,13 +137,13 @@ const uncounted: BrokerServices['metrics'] = {
 export class FakeBroker {
   readonly clock = new SteppedClock();
   readonly logger = new MemoryLogger();
-  readonly questions: { owner: ThreadIndex; question: PartitionQuestion }[] = [];
+  readonly requests: { owner: ThreadIndex; request: PartitionRequest }[] = [];
   readonly produceCalls: ProduceCall[] = [];
   readonly fetchCalls: FetchCall[] = [];
   readonly created: string[] = [];
   readonly internalTopics: InternalTopic[] = [];
   /** Calls of groups that wait, oldest first. */
-  readonly waitingCalls: { readonly question: GroupQuestion; answer(answer: GroupAnswer | undefined): void }[] = [];
+  readonly waitingCalls: { readonly request: GroupRequest; respond(response: GroupResponse | undefined): void }[] = [];
   cancelledCalls = 0;
   readonly forwarded: Request[] = [];
   /** What the controller answers to a request's body. */
@@ -263,12 +263,12 @@ export class FakeBroker {
 
   private askGroups(
     owner: ThreadIndex,
-    question: GroupQuestion,
-    answered: (answer: GroupAnswer | undefined) => void,
+    request: GroupRequest,
+    onResponse: (response: GroupResponse | undefined) => void,
   ): { cancel(): void } {
-    const answer = this.options.groups?.(owner, question);
-    if (answer === 'wait') this.waitingCalls.push({ question, answer: answered });
-    else answered(answer);
+    const response = this.options.groups?.(owner, request);
+    if (response === 'wait') this.waitingCalls.push({ request, respond: onResponse });
+    else onResponse(response);
     return {
       cancel: () => {
         this.cancelledCalls += 1;
@@ -279,9 +279,9 @@ export class FakeBroker {
   private transactionServices() {
     const { clock, options } = this;
     return {
-      askTransactions: (owner, question, answered) => answered(options.transactions?.(owner, question)),
-      writeMarkers: (_owner, items, answered) => answered(items.map(() => 0)),
-      callBroker: (_node, _codecs, _request, answered) => answered(null),
+      askTransactions: (owner, request, onResponse) => onResponse(options.transactions?.(owner, request)),
+      writeMarkers: (_owner, items, onResponse) => onResponse(items.map(() => 0)),
+      callBroker: (_node, _codecs, _request, onResponse) => onResponse(null),
       shareState: noShareState,
       patterns: noPatterns,
       sharedMs: () => clock.monotonicMs(),
@@ -328,15 +328,15 @@ export class FakeBroker {
       ...this.recordServices(),
       fetchSessions: new FetchSessionCache(sessionLimits, new SeededRandom(1), 0, shards),
       shares: { sessions: new ShareSessions(), ask: () => {}, countEviction: () => {}, lockMsOf: () => 30_000 },
-      longAnswers: new LongAnswers(clock),
+      longResponses: new LongResponses(clock),
       metrics: uncounted,
       cluster: () => this.cluster,
       config: () => config,
       topicOverrides: (row) => this.overrides.get(metadata.topics.nameOf(row)) ?? new Map(),
-      forward: (request, answered, body) => {
+      forward: (request, onResponse, body) => {
         this.forwarded.push(request);
         const { exchange, bodyStart } = request;
-        answered(this.onForward(body ?? exchange.bytes.subarray(bodyStart, exchange.end)));
+        onResponse(this.onForward(body ?? exchange.bytes.subarray(bodyStart, exchange.end)));
       },
       createTopics: (names, _request, created) => {
         this.created.push(...names);
@@ -347,15 +347,15 @@ export class FakeBroker {
         this.internalTopics.push(topic);
         created(this.onCreateInternal(topic));
       },
-      askGroups: (owner, question, answered) => this.askGroups(owner, question, answered),
+      askGroups: (owner, request, onResponse) => this.askGroups(owner, request, onResponse),
       ...this.transactionServices(),
-      logDirectories: (answered) => answered(this.directories),
+      logDirectories: (onResponse) => onResponse(this.directories),
       isOffline: (row) => this.offlineRows.has(row),
       resourceConfigs: (type) => this.resourceConfigs.get(type) ?? new Map(),
       authorizer: options.authorizer,
       quotas: new Quotas(new QuotaCells(QuotaCells.allocate(), () => clock.monotonicMs(), 10_000)),
-      producerIds: new ProducerIds((answered) => {
-        answered({ errorCode: 0, firstId: this.nextProducerId, count: 1000 });
+      producerIds: new ProducerIds((onResponse) => {
+        onResponse({ errorCode: 0, firstId: this.nextProducerId, count: 1000 });
         this.nextProducerId += 1000n;
       }, clock),
       fail: (request, error) => {
@@ -363,9 +363,9 @@ export class FakeBroker {
         request.exchange.abort(String(error));
       },
       askCalls: () => ({ cancel: () => {} }),
-      askPartition: (owner, question, answered) => {
-        this.questions.push({ owner, question });
-        answered((options.answer ?? succeed)(owner, question) as never);
+      askPartition: (owner, request, onResponse) => {
+        this.requests.push({ owner, request });
+        onResponse((options.respond ?? succeed)(owner, request) as never);
       },
     };
   }
@@ -383,23 +383,23 @@ const plainProperties = {
   'controller.quorum.bootstrap.servers': '127.0.0.1:9093',
 };
 
-function succeed(_owner: ThreadIndex, question: PartitionQuestion): unknown {
-  switch (question.kind) {
+function succeed(_owner: ThreadIndex, request: PartitionRequest): unknown {
+  switch (request.kind) {
     case 'listOffsets':
-      return question.items.map(({ row }) => ({ errorCode: 0, offset: 1000 + row, timestampMs: -1, leaderEpoch: 3 }));
+      return request.items.map(({ row }) => ({ errorCode: 0, offset: 1000 + row, timestampMs: -1, leaderEpoch: 3 }));
     case 'epochEnds':
-      return question.items.map(({ leaderEpoch }) => ({ errorCode: 0, leaderEpoch, endOffset: 50 }));
+      return request.items.map(({ leaderEpoch }) => ({ errorCode: 0, leaderEpoch, endOffset: 50 }));
     case 'deleteRecords':
-      return question.items.map(({ offset }) => ({ errorCode: 0, lowWatermark: Math.max(offset, 0) }));
+      return request.items.map(({ offset }) => ({ errorCode: 0, lowWatermark: Math.max(offset, 0) }));
     case 'restore':
-      return question.items.map(() => ({ errorCode: 0, errorMessage: null, endOffset: 0, isReplicated: true }));
+      return request.items.map(() => ({ errorCode: 0, errorMessage: null, endOffset: 0, isReplicated: true }));
     case 'producers':
-      return question.items.map(() => ({ errorCode: 0, producers: [] }));
+      return request.items.map(() => ({ errorCode: 0, producers: [] }));
     case 'logSizes':
-      return question.items.map(() => ({ errorCode: 0, sizeBytes: 0, logDirectory: 0 }));
+      return request.items.map(() => ({ errorCode: 0, sizeBytes: 0, logDirectory: 0 }));
     case 'alterLogDirs':
-      return question.items.map(() => ({ errorCode: 0 }));
+      return request.items.map(() => ({ errorCode: 0 }));
     case 'joins':
-      return question.items.map(() => true);
+      return request.items.map(() => true);
   }
 }

@@ -66,7 +66,7 @@ export class FakeBrokers {
       clientLog: new MemoryLogger(),
       sessionTimeoutMs: 9000,
       maxIdleIntervalMs: 0,
-      isListening: ({ id }, answered) => answered(!this.refusing.has(id)),
+      isListening: ({ id }, onResponse) => onResponse(!this.refusing.has(id)),
       ...probes,
       committed: (changes) => this.controller.published(changes.imageOffset),
     });
@@ -80,13 +80,13 @@ export class FakeBrokers {
     assert.ok(codec);
     const writer = new Writer();
     codec.request.encode(writer, message, version);
-    let answer: unknown = null;
+    let response: unknown = null;
     const connection = 'brokerId' in message ? this.#connectionOf(Number(message.brokerId)) : {};
     this.controller.handle(key, version, writer.toBytes(), { ...from, connection }, (body) => {
-      assert.ok(body !== null && answer === null);
-      answer = codec.response.decode(new Reader(body), version);
+      assert.ok(body !== null && response === null);
+      response = codec.response.decode(new Reader(body), version);
     });
-    return answer as R;
+    return response as R;
   }
 
   /** The broker's connection to the controller drops. `died`: and its ports are closed. */
@@ -108,7 +108,7 @@ export class FakeBrokers {
 
   /** Answers the error code. `isClean`: the predecessor was stopped in order. */
   register(id: number, incarnation = 0, isClean = false, directories = 1): number {
-    const answer = this.send<{ errorCode: number; brokerEpoch: bigint }>(62, 4, {
+    const response = this.send<{ errorCode: number; brokerEpoch: bigint }>(62, 4, {
       brokerId: id,
       clusterId: settings.clusterId,
       incarnationId: uuid('process', id, incarnation),
@@ -119,8 +119,8 @@ export class FakeBrokers {
       logDirs: Array.from({ length: directories }, (_, i) => uuid('directory', id, i)),
       previousBrokerEpoch: isClean ? (this.brokers.get(id)?.epoch ?? -1n) : -1n,
     });
-    if (answer.errorCode === 0) this.brokers.set(id, { id, incarnation, epoch: answer.brokerEpoch });
-    return answer.errorCode;
+    if (response.errorCode === 0) this.brokers.set(id, { id, incarnation, epoch: response.brokerEpoch });
+    return response.errorCode;
   }
 
   heartbeat(
@@ -180,12 +180,12 @@ export class FakeBrokers {
       leaderRecoveryState: 0,
       partitionEpoch: partition.partitionEpoch,
     };
-    const answer = this.send<{ errorCode: number; topics: { partitions: { errorCode: number }[] }[] }>(56, 3, {
+    const response = this.send<{ errorCode: number; topics: { partitions: { errorCode: number }[] }[] }>(56, 3, {
       brokerId: partition.leader,
       brokerEpoch: this.brokers.get(partition.leader)?.epoch ?? -1n,
       topics: [{ topicId, partitions: [wanted] }],
     });
-    return answer.errorCode === 0 ? answer.topics[0].partitions[0].errorCode : answer.errorCode;
+    return response.errorCode === 0 ? response.topics[0].partitions[0].errorCode : response.errorCode;
   }
 
   reassign(
@@ -195,12 +195,12 @@ export class FakeBrokers {
     allowReplicationFactorChange = true,
   ): number {
     const topics = [{ name, partitions: [{ partitionIndex, replicas }] }];
-    const answer = this.send<{ responses: { partitions: { errorCode: number }[] }[] }>(45, 1, {
+    const response = this.send<{ responses: { partitions: { errorCode: number }[] }[] }>(45, 1, {
       timeoutMs: 1000,
       allowReplicationFactorChange,
       topics,
     });
-    return answer.responses[0].partitions[0].errorCode;
+    return response.responses[0].partitions[0].errorCode;
   }
 
   /** The broker tells that its replica of the topic's first partition lies in one of its directories. */

@@ -45,7 +45,7 @@ export class MemoryBucket implements ObjectStore {
     const bytes = Uint8Array.from(await readAll(body, 2 ** 31, key));
     checkSignal(signal, `put ${key}`);
     if (fault !== 'forget') this.contents.set(key, { bytes, modifiedMs: this.nowMs() });
-    loseAnswer(fault, key);
+    loseResponse(fault, key);
     return bytes.length;
   }
 
@@ -63,16 +63,16 @@ export class MemoryBucket implements ObjectStore {
       checkSignal(signal, `get ${key}`);
       yield bytes.slice(at, at + this.pieceBytes);
     }
-    loseAnswer(fault, key);
+    loseResponse(fault, key);
   }
 
   async head(key: string, signal?: StopSignal): Promise<ObjectInfo | null> {
-    loseAnswer(await this.begin('head', key, signal), key);
+    loseResponse(await this.begin('head', key, signal), key);
     return this.contents.has(key) ? this.describe(key) : null;
   }
 
   async list(prefix: string, after: string | null, signal?: StopSignal): Promise<ObjectPage> {
-    loseAnswer(await this.begin('list', prefix, signal), prefix);
+    loseResponse(await this.begin('list', prefix, signal), prefix);
     const keys = [...this.contents.keys()].filter((key) => key.startsWith(prefix) && key > (after ?? '')).sort();
     const objects = keys.slice(0, this.pageCount).map((key) => this.describe(key));
     return { objects, next: keys.length > this.pageCount ? keys[this.pageCount - 1] : null };
@@ -81,7 +81,7 @@ export class MemoryBucket implements ObjectStore {
   async delete(key: string, signal?: StopSignal): Promise<void> {
     const fault = await this.begin('delete', key, signal);
     this.contents.delete(key);
-    loseAnswer(fault, key);
+    loseResponse(fault, key);
   }
 
   async *unfinishedUploads(prefix: string): AsyncIterable<UnfinishedUpload> {
@@ -108,6 +108,6 @@ export class MemoryBucket implements ObjectStore {
   }
 }
 
-function loseAnswer(fault: BucketFault, key: string): void {
+function loseResponse(fault: BucketFault, key: string): void {
   if (fault === 'lost-answer') throw new StoreError('unreachable', `The answer for ${key} was lost`);
 }

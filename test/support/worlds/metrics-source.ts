@@ -53,7 +53,7 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
       const space = () => ({ totalBytes: 1000, usableBytes: 400 });
       return { path, isOnline: () => !offline.has(path), logs: () => 3, space };
     }),
-    mostPartitions: 2,
+    maxPartitions: 2,
     lagNames: ['kafka_exporter'],
     lag: () => ({ groups: [], leftOut: 0 }),
     clients: undefined,

@@ -189,10 +189,10 @@ function* dropSets(count: number, choices: CrashChoices): Generator<Set<number>>
 }
 
 /** All sets of 1 to `most` of the numbers from `first` to below `count`. */
-function* subsets(count: number, most: number, first: number): Generator<Set<number>> {
-  for (let index = first; most > 0 && index < count; index++) {
+function* subsets(count: number, max: number, first: number): Generator<Set<number>> {
+  for (let index = first; max > 0 && index < count; index++) {
     yield new Set([index]);
-    for (const others of subsets(count, most - 1, index + 1)) yield new Set([index, ...others]);
+    for (const others of subsets(count, max - 1, index + 1)) yield new Set([index, ...others]);
   }
 }
 

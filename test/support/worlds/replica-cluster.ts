@@ -155,11 +155,11 @@ export class ReplicaCluster {
       cluster: this.view(),
       defer: (run) => this.#deferred.push(run),
       failed: (error) => this.failures.push(error),
-      askController: (body, answered) => {
+      askController: (body, onResponse) => {
         this.clock.schedule(1 + this.random.below(3), () => {
-          const answer = this.controller.alterPartition(body);
+          const response = this.controller.alterPartition(body);
           // An answer may be lost, and the change be made all the same.
-          this.clock.schedule(1, () => answered(this.random.below(10) === 0 ? null : answer));
+          this.clock.schedule(1, () => onResponse(this.random.below(10) === 0 ? null : response));
           this.publish();
         });
       },
@@ -303,21 +303,21 @@ export class ReplicaCluster {
     to: number,
     partition: number,
     records: Uint8Array,
-    answered: (produced: Produced | null) => void,
+    onResponse: (produced: Produced | null) => void,
     choices: ProduceChoices = {},
   ): void {
     const { acks = -1, timeoutMs = 5000, client = this.client(to) } = choices;
     const writer = new Writer();
     const topicData = [{ name: clusterTopic, partitionData: [{ index: partition, records }] }];
     encodeProduceRequest(writer, { acks, timeoutMs, topicData }, produceVersion);
-    client.send(0, produceVersion, writer.toBytes(), timeoutMs + 5000, (answer) => {
-      if (answer === null) {
-        answered(null);
+    client.send(0, produceVersion, writer.toBytes(), timeoutMs + 5000, (reply) => {
+      if (reply === null) {
+        onResponse(null);
         return;
       }
-      const response = decodeProduceResponse(new Reader(answer), produceVersion);
+      const response = decodeProduceResponse(new Reader(reply), produceVersion);
       const result = response.responses[0]!.partitionResponses[0]!;
-      answered({ errorCode: result.errorCode, baseOffset: Number(result.baseOffset) });
+      onResponse({ errorCode: result.errorCode, baseOffset: Number(result.baseOffset) });
     });
   }
 
@@ -341,8 +341,8 @@ export class ReplicaCluster {
       .get(id)!
       .move(topic, partition, directory)
       .then(
-        (answer) => {
-          code = answer;
+        (response) => {
+          code = response;
         },
         (error: unknown) => this.failures.push(error),
       );
@@ -358,8 +358,8 @@ export class ReplicaCluster {
     ];
     encodeFetchRequest(writer, { maxWaitMs: 100, minBytes: 1, maxBytes: 1 << 20, topics, rackId }, fetchVersion);
     let data: PartitionData | undefined;
-    this.client(from).send(1, fetchVersion, writer.toBytes(), 5000, (answer) => {
-      if (answer !== null) data = decodeFetchResponse(new Reader(answer), fetchVersion).responses[0]!.partitions[0];
+    this.client(from).send(1, fetchVersion, writer.toBytes(), 5000, (response) => {
+      if (response !== null) data = decodeFetchResponse(new Reader(response), fetchVersion).responses[0]!.partitions[0];
     });
     await this.until(() => data !== undefined, 'a fetch is answered');
     return data!;
@@ -371,9 +371,9 @@ export class ReplicaCluster {
     const topics = [{ name: clusterTopic, partitions: [{ partitionIndex: partition, timestamp: -1n }] }];
     encodeListOffsetsRequest(writer, { replicaId, isolationLevel: 0, topics }, listOffsetsVersion);
     let found: { readonly errorCode: number; readonly offset: bigint } | undefined;
-    this.client(id).send(2, listOffsetsVersion, writer.toBytes(), 5000, (answer) => {
-      if (answer === null) return;
-      const response = decodeListOffsetsResponse(new Reader(answer), listOffsetsVersion);
+    this.client(id).send(2, listOffsetsVersion, writer.toBytes(), 5000, (result) => {
+      if (result === null) return;
+      const response = decodeListOffsetsResponse(new Reader(result), listOffsetsVersion);
       found = response.topics[0]!.partitions[0];
     });
     await this.until(() => found !== undefined, 'an offset is answered');

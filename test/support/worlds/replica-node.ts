@@ -41,7 +41,7 @@ export interface ReplicaNodeOptions {
   readonly cluster: ClusterView;
   readonly defer: (run: () => void) => void;
   readonly failed: (error: unknown) => void;
-  readonly askController: (body: Uint8Array, answered: (answer: Uint8Array | null) => void) => void;
+  readonly askController: (body: Uint8Array, onResponse: (response: Uint8Array | null) => void) => void;
 }
 
 /** The timers of a node that was killed never fire. */
@@ -172,9 +172,9 @@ export class ReplicaNode {
     }
     startCoordinatorEnd(memory, {
       defer: (run) => this.#defer(run),
-      forward: ({ body }, answered) =>
-        options.askController(body, (answer) => {
-          if (!this.#clock.isDead) answered(answer);
+      forward: ({ body }, onResponse) =>
+        options.askController(body, (response) => {
+          if (!this.#clock.isDead) onResponse(response);
         }),
       failed: (error) => options.failed(error),
     });

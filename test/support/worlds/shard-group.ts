@@ -209,7 +209,7 @@ export class FakeClient implements Transport {
   }
 
   /** The answers that have come: frames without their size. */
-  answers(): Uint8Array[] {
+  respondsTo(): Uint8Array[] {
     const bytes = Buffer.concat(this.received);
     const frames: Uint8Array[] = [];
     let at = 0;

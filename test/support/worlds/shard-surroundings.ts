@@ -64,7 +64,7 @@ export interface CoordinatorEnd {
   /** Runs a function in one of the next turns. */
   readonly defer: (run: () => void) => void;
   /** A request that a shard passes on to the active controller. The message is the receiver's own. */
-  readonly forward: (message: ForwardMessage, answered: (body: Uint8Array | null) => void) => void;
+  readonly forward: (message: ForwardMessage, onResponse: (body: Uint8Array | null) => void) => void;
   readonly failed: (error: unknown) => void;
 }
 

@@ -203,7 +203,7 @@ export class ShareWorld {
     this.group.clock.advance(ms);
     for (const shard of this.group.shards) shard.shares.tick();
     await this.group.settle();
-    this.takeAnswers();
+    this.takeResponses();
   }
 
   apply(changes: Partial<ShardDelta>): Promise<void> {
@@ -224,10 +224,10 @@ export class ShareWorld {
       const writer = new Writer();
       request.encode(writer, message, version);
       client.send(requestFrame(key, version, 1, writer.toBytes()));
-      const answered = new Promise<Uint8Array>((resolve) => this.waiting.set(client, resolve));
+      const responded = new Promise<Uint8Array>((resolve) => this.waiting.set(client, resolve));
       void this.turn();
       const headerBytes = apiRow(key)!.responseHeaderVersion(version) === 0 ? 4 : 5;
-      return answered.then((frame) => response.decode(new Reader(frame.subarray(headerBytes)), version) as Response);
+      return responded.then((frame) => response.decode(new Reader(frame.subarray(headerBytes)), version) as Response);
     };
   }
 
@@ -239,15 +239,15 @@ export class ShareWorld {
       await this.group.settle();
     } while (this.group.clock.fireDue() || this.newCalls > 1);
     this.newCalls = 0;
-    this.takeAnswers();
+    this.takeResponses();
   }
 
-  private takeAnswers(): void {
-    for (const [client, answered] of this.waiting) {
-      const [frame] = client.answers();
+  private takeResponses(): void {
+    for (const [client, onResponse] of this.waiting) {
+      const [frame] = client.respondsTo();
       if (frame === undefined) continue;
       this.waiting.delete(client);
-      answered(frame);
+      onResponse(frame);
     }
   }
 }

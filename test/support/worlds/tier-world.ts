@@ -6,7 +6,7 @@ import { readAll } from '#engine/base/object-store.ts';
 import { LocalLayout } from '#engine/buckets/local-layout.ts';
 import type { SegmentBounds } from '#engine/log/sealed-segments.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
-import { Catalogue } from '#engine/remote/catalogue.ts';
+import { Catalog } from '#engine/remote/catalogue.ts';
 import type { Link } from '#engine/remote/link.ts';
 import { decodeRemoteEvent } from '#engine/remote/metadata-records.ts';
 import type { ListedSegment } from '#engine/remote/partition-catalogue.ts';
@@ -87,11 +87,11 @@ export class TierWorld {
 
   /** As a broker would find them that starts now. */
   get segments(): readonly ListedSegment[] {
-    const catalogue = new Catalogue();
+    const catalog = new Catalog();
     for (const { startOffset, values } of this.topic.partitions) {
-      for (const [at, value] of values.entries()) catalogue.replay(decodeRemoteEvent(value), startOffset + at);
+      for (const [at, value] of values.entries()) catalog.replay(decodeRemoteEvent(value), startOffset + at);
     }
-    return catalogue.of(partition)?.segments ?? [];
+    return catalog.of(partition)?.segments ?? [];
   }
 
   get ranges(): string[] {

@@ -39,7 +39,7 @@ test('batches of so many records have as many, keys and codecs change what they 
 });
 
 test('groups are dealt to the connections that commit for them, and an answer shows its error code', async () => {
-  const { frames, answers, errorAt } = await commitFrames(topic, 2, ['one', 'two', 'three']);
+  const { frames, responses, errorAt } = await commitFrames(topic, 2, ['one', 'two', 'three']);
   assert.deepEqual(
     frames.map(({ connection, bytes }) => [connection, /one|two|three/.exec(bytes.toString('latin1'))?.[0]]),
     [
@@ -48,9 +48,9 @@ test('groups are dealt to the connections that commit for them, and an answer sh
       [0, 'three'],
     ],
   );
-  assert.equal(answers[0]!.readInt16BE(errorAt), 0);
+  assert.equal(responses[0]!.readInt16BE(errorAt), 0);
   // Behind it are only the empty tagged fields of partition, topic and answer.
-  assert.equal(answers[0]!.length - errorAt - 2, 3);
+  assert.equal(responses[0]!.length - errorAt - 2, 3);
 });
 
 test('the client reads each different frame once', async (t) => {
@@ -70,17 +70,17 @@ test('the client reads each different frame once', async (t) => {
 test('every connection produces to every partition, and knows where its answers have their error code', async () => {
   const set = await produceFrames({ topic, connections: 4, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   assert.equal(set.frames.length, 24);
-  assert.equal(set.answers.length, 6);
-  const [answer] = set.answers;
-  assert.equal(answer.readUInt32BE(0), answer.length - 4);
-  assert.equal(answer.readInt16BE(set.errorAt), 0);
+  assert.equal(set.responses.length, 6);
+  const [response] = set.responses;
+  assert.equal(response.readUInt32BE(0), response.length - 4);
+  assert.equal(response.readInt16BE(set.errorAt), 0);
 });
 
 test('the connections of a fetch share the partitions', async () => {
   const batch = await batchOf({ recordBytes: 100, batchBytes: 1000 }, 1);
   const set = await fetchFrames({ topic, connections: 2, partitionBytes: 4000, batch, batches: 8 });
   assert.equal(set.frames.length, 4);
-  assert.ok(set.answers[0].length > 3 * 4 * batch.bytes.length);
+  assert.ok(set.responses[0].length > 3 * 4 * batch.bytes.length);
 });
 
 test('the places in the frames of the latency run hold what they should', async () => {
@@ -108,7 +108,7 @@ test('the load client and the sink understand each other', async (t) => {
     assert.ok(round.requests > 0);
     assert.equal(round.errors, 0);
     assert.ok(round.allRequests >= round.requests);
-    assert.equal(round.bytesReceived % frames.answers[0].length, 0);
+    assert.equal(round.bytesReceived % frames.responses[0].length, 0);
   } finally {
     await sink.stop();
   }

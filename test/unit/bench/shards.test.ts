@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { multiPartitionFrames } from '../../../bench/load/frames.ts';
-import { encodeAnswer } from '../../../bench/load/wire-client.ts';
+import { encodeResponse } from '../../../bench/load/wire-client.ts';
 import { readOptions } from '../../../bench/options.ts';
 import { propertiesOf } from '../../../bench/peer/node-properties.ts';
 import { planOf } from '../../../bench/plan.ts';
@@ -67,7 +67,7 @@ test('requests carry many partitions, and each connection starts with other ones
   });
   assert.deepEqual(sent, ['0: 0,1,2', '0: 3,4,5', '1: 3,4,5', '1: 0,1,2']);
   const partitionResponses = [3, 4, 5].map((index) => ({ index, errorCode: index === 3 ? 56 : 0 }));
-  const response = await encodeAnswer(0, 13, { responses: [{ topicId: topic.id, partitionResponses }] });
+  const response = await encodeResponse(0, 13, { responses: [{ topicId: topic.id, partitionResponses }] });
   assert.equal(response.readInt16BE(errorAt), 56);
   await assert.rejects(multiPartitionFrames(load, 4), /6 partitions cannot be divided into requests of 4/);
 });

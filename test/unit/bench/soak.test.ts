@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { soakChart } from '../../../bench/soak/chart.ts';
 import { complaintsOf, verdictOf } from '../../../bench/soak/level.ts';
-import type { Course } from '../../../bench/soak/soak.ts';
+import type { Scenario } from '../../../bench/soak/soak.ts';
 
 /** One series, sampled every ten seconds. */
-function courseOf(name: string, valueAt: (sample: number) => number, count = 400): Course {
+function scenarioOf(name: string, valueAt: (sample: number) => number, count = 400): Scenario {
   const samples = Array.from({ length: count }, (_, at) => ({ atMs: at * 10_000, values: { [name]: valueAt(at) } }));
   return { beatMs: 1000, samples, restartsAtMs: [150_000], tallies: {} };
 }
@@ -16,24 +16,24 @@ test('what fills at first, rises and falls, or has a few peaks is level', () => 
     (at: number) => 100 + (at % 30) * 10,
     (at: number) => (at % 50 === 49 ? 5000 : 100),
   ]) {
-    assert.equal(verdictOf(courseOf('table, KB', valueAt)), 'everything stays level');
+    assert.equal(verdictOf(scenarioOf('table, KB', valueAt)), 'everything stays level');
   }
 });
 
 test('steady growth is named, also below waves and above a large base', () => {
-  assert.deepEqual(complaintsOf(courseOf('groups', (at) => at)), ['groups grows from 150 to 350']);
-  assert.match(verdictOf(courseOf('table, KB', (at) => at + (at % 30) * 5)), /^table, KB grows/);
-  assert.match(verdictOf(courseOf('resident memory, MB', (at) => 200 + at / 5)), /^resident memory, MB grows/);
+  assert.deepEqual(complaintsOf(scenarioOf('groups', (at) => at)), ['groups grows from 150 to 350']);
+  assert.match(verdictOf(scenarioOf('table, KB', (at) => at + (at % 30) * 5)), /^table, KB grows/);
+  assert.match(verdictOf(scenarioOf('resident memory, MB', (at) => 200 + at / 5)), /^resident memory, MB grows/);
 });
 
 test('a short run says nothing about growth', () => {
-  assert.equal(verdictOf(courseOf('groups', (at) => at, 20)), 'the run was too short to judge growth');
+  assert.equal(verdictOf(scenarioOf('groups', (at) => at, 20)), 'the run was too short to judge growth');
 });
 
 test('a chore may fail now and then, but not often or always', () => {
   const tally = (done: number, failed: number) => ({ done, failed, lastSetback: 'refused' });
   const tallies = { seldom: tally(100, 5), often: tally(100, 30), always: tally(0, 1) };
-  assert.deepEqual(complaintsOf({ ...courseOf('groups', () => 1), tallies }), [
+  assert.deepEqual(complaintsOf({ ...scenarioOf('groups', () => 1), tallies }), [
     'often failed 30 of 130 times, at last with: refused',
     'always failed 1 of 1 times, at last with: refused',
   ]);
@@ -42,7 +42,7 @@ test('a chore may fail now and then, but not often or always', () => {
 test('the chart has a line for a series, also if that is always zero', () => {
   const chart = soakChart(
     'A run',
-    courseOf('tier, KB', () => 0),
+    scenarioOf('tier, KB', () => 0),
   );
   assert.match(chart, /A run: 67 min, 1 restarts[\s\S]*tier, KB[\s\S]*<polyline points="44\.0,76 /);
   assert.doesNotMatch(chart, /NaN/);

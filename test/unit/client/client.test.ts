@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { connect } from '../../../client/client.ts';
-import { type KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { type KafkaError, NoResponse } from '../../../client/errors.ts';
 import { partitionOfKey } from '../../../client/partitioner.ts';
 import { type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
@@ -94,7 +94,7 @@ describe('the client', () => {
     await using _first = first;
     await using _second = second;
     await using client = await connect({ bootstrap: first.bootstrap, retryBackoffMs: 1 });
-    await assert.rejects(client.admin.createTopic({ name: 'x' }), NoAnswer);
+    await assert.rejects(client.admin.createTopic({ name: 'x' }), NoResponse);
     assert.equal(count, 1);
   });
 

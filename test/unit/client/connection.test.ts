@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { ClientConnection } from '../../../client/connection.ts';
-import { NoAnswer } from '../../../client/errors.ts';
+import { NoResponse } from '../../../client/errors.ts';
 import { defaultSettings } from '../../../client/settings.ts';
-import { answerFrame, type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
+import { respondToFrame, type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 
 function open({ port }: { readonly port: number }, settings = {}): Promise<ClientConnection> {
   return ClientConnection.open({ host: '127.0.0.1', port }, { ...defaultSettings, ...settings });
 }
 
-function failsWith(reason: NoAnswer['reason'], text: RegExp) {
+function failsWith(reason: NoResponse['reason'], text: RegExp) {
   return (error: unknown): true => {
-    assert.ok(error instanceof NoAnswer, String(error));
+    assert.ok(error instanceof NoResponse, String(error));
     assert.equal(error.reason, reason);
     assert.match(error.message, text);
     return true;
@@ -29,14 +29,14 @@ describe('Connection', () => {
     await using broker = await ScriptedBroker.listen(script);
     await using connection = await open(broker);
     const ids = Array.from({ length: 50 }, (_, index) => `group-${index}`);
-    const answers = await Promise.all(ids.map((id) => connection.call(apiKey.ListGroups, 4, { statesFilter: [id] })));
-    for (const [index, { groups }] of answers.entries())
+    const responses = await Promise.all(ids.map((id) => connection.call(apiKey.ListGroups, 4, { statesFilter: [id] })));
+    for (const [index, { groups }] of responses.entries())
       assert.match(groups[0]!.groupId, new RegExp(`"${ids[index]}"`));
   });
 
   it('rejects every request under way when the broker closes the connection in the middle of an answer', async () => {
     const script: Script = async ({ key, version, correlationId, socket }) => {
-      const frame = await answerFrame(key, version, correlationId, { groups: [{ groupId: 'g' }] });
+      const frame = await respondToFrame(key, version, correlationId, { groups: [{ groupId: 'g' }] });
       socket.end(frame.subarray(0, frame.length - 3));
       return null;
     };
@@ -50,7 +50,7 @@ describe('Connection', () => {
 
   it('ends a connection that answers a request nobody sent', async () => {
     const script: Script = async ({ key, version, correlationId, socket }) => {
-      socket.write(await answerFrame(key, version, correlationId + 7, {}));
+      socket.write(await respondToFrame(key, version, correlationId + 7, {}));
       return null;
     };
     await using broker = await ScriptedBroker.listen(script);
@@ -65,7 +65,7 @@ describe('Connection', () => {
       return null;
     };
     await using broker = await ScriptedBroker.listen(script);
-    const connection = await open(broker, { maxAnswerBytes: 1000 });
+    const connection = await open(broker, { maxResponseBytes: 1000 });
     const call = connection.call(apiKey.ListGroups, 4, {});
     await assert.rejects(call, failsWith('malformed', /more than 1000 bytes/));
   });

@@ -20,8 +20,8 @@ function membersOf(third: object, observers: readonly object[] = []): Promise<Qu
     ],
     observers: observers.map((each) => ({ ...replica, replicaId: 3, ...each })),
   };
-  const answer = { errorCode: 0, errorMessage: null, topics: [{ partitions: [partition] }] };
-  return describeMembers(async () => answer as never);
+  const response = { errorCode: 0, errorMessage: null, topics: [{ partitions: [partition] }] };
+  return describeMembers(async () => response as never);
 }
 
 const longAgo = { lastFetchTimestamp: BigInt(nowMs - 60_000) };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, NoAnswer } from '../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { type RetryOptions, withRetries } from '../../../client/with-retries.ts';
 
 /** Fails with each error in turn, and then returns whether the last attempt was a retry. */
@@ -19,7 +19,7 @@ test('retriable errors are retried', async () => {
   const errors = [
     coded(errorCode.NOT_LEADER_OR_FOLLOWER),
     coded(errorCode.BROKER_NOT_AVAILABLE),
-    new NoAnswer('timeout', 'slow'),
+    new NoResponse('timeout', 'slow'),
   ];
   assert.equal(await failing(errors), true);
 });
@@ -27,7 +27,7 @@ test('retriable errors are retried', async () => {
 test('other errors, fatal codes, the timeout and the signal end the retries', async () => {
   const corrupt = errorCode.CORRUPT_MESSAGE;
   await assert.rejects(failing([coded(errorCode.TOPIC_AUTHORIZATION_FAILED)]), /AUTHORIZATION/);
-  await assert.rejects(failing([new NoAnswer('closed', 'closed')]), NoAnswer);
+  await assert.rejects(failing([new NoResponse('closed', 'closed')]), NoResponse);
   await assert.rejects(failing([coded(corrupt)], { fatalCodes: [corrupt] }), /CORRUPT/);
   await assert.rejects(failing([coded(corrupt), coded(corrupt), coded(corrupt)], { timeoutMs: 0 }), /CORRUPT/);
   await assert.rejects(failing([coded(corrupt)], { signal: AbortSignal.abort() }), { name: 'AbortError' });

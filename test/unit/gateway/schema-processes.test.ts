@@ -27,7 +27,7 @@ test('results and refusals come back from a process', async () => {
 });
 
 test('a task that takes too long is refused, and so are tasks beyond those that may wait', async () => {
-  using processes = new SchemaProcesses({ processes: 1, longestMs: 100, mostWaiting: 1 });
+  using processes = new SchemaProcesses({ processes: 1, longestMs: 100, maxWaiting: 1 });
   const late = refusedWith(42201, /takes longer than 0.1 seconds/);
   const all = [processes.run(endless), processes.run(endless), processes.run(endless)];
   await assert.rejects(all[2]!, refusedWith(503, /try again/));

@@ -181,11 +181,11 @@ test('Apache Kafka reads what we deflate, and we read what it deflates', async (
     { codec: 'zstd', level: 19 },
   ];
   for (const options of javaCodecs) requests.push({ op: 'build', ...options, records: forJava(records) });
-  const answers = await askJava(requests);
-  const read = answers.slice(0, ours.length);
-  read.forEach((answer, index) => {
-    assert.equal(answer.error, undefined);
-    const [batch] = answer.batches ?? [];
+  const responses = await askJava(requests);
+  const read = responses.slice(0, ours.length);
+  read.forEach((response, index) => {
+    assert.equal(response.error, undefined);
+    const [batch] = response.batches ?? [];
     assert.equal(batch.codec, codecs[index % codecs.length]);
     assert.deepEqual(
       batch.records.map(({ offset: _offset, ...record }) => record),
@@ -193,8 +193,8 @@ test('Apache Kafka reads what we deflate, and we read what it deflates', async (
     );
   });
   const plain = builderWith(records).build(checksum).subarray(batchHeaderBytes);
-  answers.slice(ours.length).forEach((answer, index) => {
-    const bytes = Buffer.from(answer.batch ?? '', 'base64').subarray(batchHeaderBytes);
+  responses.slice(ours.length).forEach((response, index) => {
+    const bytes = Buffer.from(response.batch ?? '', 'base64').subarray(batchHeaderBytes);
     const codec: CompressionCodec = compressionCodec[javaCodecs[index].codec as (typeof codecs)[number]];
     for (const [, kind] of kinds) same(kind.decompress(codec, bytes, plain.length), plain);
   });

@@ -5,7 +5,7 @@ import { type CompletedBatch, completeBatch } from '#engine/log/validation/compl
 import { errorCode } from '#engine/protocol/errors.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { SchemaAnswers } from '../../../gateway/payload-checks/schema-answers.ts';
+import { SchemaResponses } from '../../../gateway/payload-checks/schema-answers.ts';
 import { digestOf } from '../../../gateway/registry/guid.ts';
 import { RegistryState } from '../../../gateway/registry/state.ts';
 import type { SchemaVersion } from '../../../gateway/registry/types.ts';
@@ -21,8 +21,8 @@ const publisher = new SchemaPublisher(memory, new MemoryLogger());
 const state = new RegistryState(publisher.changed.bind(publisher));
 const ids = new SchemaIds(memory);
 ids.finishReading();
-const answers = new SchemaAnswers(ids.address, state);
-after(() => answers[Symbol.dispose]());
+const responses = new SchemaResponses(ids.address, state);
+after(() => responses[Symbol.dispose]());
 
 function register(id: number, schema: unknown, more: Partial<SchemaVersion> = {}): SchemaVersion {
   const version = {

@@ -57,13 +57,13 @@ const quotaKeys = {
 function readUser(resource: Field, declared: Declared, secrets?: string): void {
   const spec = resource.get('spec').only('authentication', 'authorization', 'quotas', 'template');
   const { type, password } = spec.authentication.only('type', 'password', 'validityDays', 'renewalDays');
-  const logIn = type.oneOf({ 'scram-sha-512': 'scram', tls: 'tls', 'tls-external': 'tls' }, 'none');
-  const user = logIn === 'tls' ? `CN=${nameOf(resource)}` : nameOf(resource);
+  const login = type.oneOf({ 'scram-sha-512': 'scram', tls: 'tls', 'tls-external': 'tls' }, 'none');
+  const user = login === 'tls' ? `CN=${nameOf(resource)}` : nameOf(resource);
   if (isUnmanaged(resource, declared)) {
     declared.keptPrincipals.add(`User:${user}`);
     return;
   }
-  if (logIn === 'scram') {
+  if (login === 'scram') {
     const credentials = {
       mechanisms: [scramMechanism('SCRAM-SHA-512')!],
       password: passwordOf(user, password, secrets),

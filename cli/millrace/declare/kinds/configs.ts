@@ -39,11 +39,11 @@ function weightOf(owner: Owner): number {
 export async function allSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = new Map<string, Setting[]>();
   for (const some of inRequests(names, () => weightOf(owner))) {
-    const answers = await describeConfigs(
+    const responses = await describeConfigs(
       client,
       some.map((name) => resourceOf(owner, name)),
     );
-    for (const [at, name] of some.entries()) found.set(name, answers[at]!);
+    for (const [at, name] of some.entries()) found.set(name, responses[at]!);
   }
   return found;
 }
@@ -189,9 +189,9 @@ async function brokerNames(client: Client): Promise<string[]> {
 }
 
 async function groupNames(client: Client): Promise<string[]> {
-  const answer = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
-  refuseError(answer.errorCode, 'settings of groups');
-  return answer.configResources.map(({ resourceName }) => resourceName);
+  const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
+  refuseError(response.errorCode, 'settings of groups');
+  return response.configResources.map(({ resourceName }) => resourceName);
 }
 
 export async function planBrokers(planning: Planning): Promise<Step[]> {

@@ -84,12 +84,12 @@ function creationSteps({ client, declared }: Planning, topics: readonly (readonl
           value: typeof value === 'string' ? value : value.read(),
         })),
       }));
-      const answer = await client.call(
+      const response = await client.call(
         apiKey.CreateTopics,
         { topics: wanted, timeoutMs, validateOnly },
         { controller: true },
       );
-      for (const each of answer.topics) {
+      for (const each of response.topics) {
         const { configs } = declared.topics.get(each.name)!;
         refuseConfigs(each, `topic ${each.name}`, configs, declared.topics.writtenConfigs.get(each.name));
       }
@@ -119,12 +119,12 @@ function growthSteps({ client, declared }: Planning, present: readonly KnownTopi
     },
     send: async (some, validateOnly) => {
       const topics = some.map(({ name, count }) => ({ name, count, assignments: null }));
-      const answer = await client.call(
+      const response = await client.call(
         apiKey.CreatePartitions,
         { topics, timeoutMs, validateOnly },
         { controller: true },
       );
-      for (const each of answer.results) refuseError(each.errorCode, `topic ${each.name}`, each.errorMessage);
+      for (const each of response.results) refuseError(each.errorCode, `topic ${each.name}`, each.errorMessage);
     },
     validates: true,
     weightOf: ({ before, count }) => count - before,

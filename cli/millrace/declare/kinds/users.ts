@@ -75,7 +75,7 @@ async function settingSteps(
   const details = set.map((each) => (present?.has(each) ? `${each.name}: a new password` : each.name));
   const carryOut = async (): Promise<void> => {
     for (const mechanism of set) {
-      const iterations = present?.get(mechanism) ?? scramIterations.least;
+      const iterations = present?.get(mechanism) ?? scramIterations.min;
       await alterCredentials(planning.client, name, { set: [{ mechanism, password, iterations }] });
     }
   };
@@ -85,7 +85,7 @@ async function settingSteps(
 /** A cluster never tells a password, so only a log-in shows whether it is the declared one. */
 async function withOtherPassword(name: string, known: readonly ScramMechanism[], password: string, planning: Planning) {
   if (known.length === 0 || planning.setsSecrets) return known;
-  const results = await Promise.all(known.map((each) => planning.logsIn(name, each, password)));
+  const results = await Promise.all(known.map((each) => planning.authenticates(name, each, password)));
   // An old password must not stay valid with a mechanism that could not be tried.
   if (results.includes(false)) return known.filter((_, at) => results[at] !== true);
   if (!results.includes(true))

@@ -4,7 +4,7 @@ import type { AssignedMember, AssignedPartitions, AssignmentTask, Assignor } fro
 /** Pieces of a topic: the first `longer` subscribers get `least` + 1 partitions, the others `least`. */
 interface Pieces {
   readonly topicId: string;
-  readonly least: number;
+  readonly min: number;
   readonly longer: number;
   /** How many subscribers have got their piece. */
   served: number;
@@ -20,7 +20,7 @@ export const assignRanges: Assignor = (task) => {
   const assignments = new Map<string, AssignedPartitions>();
   for (const { memberId, subscribed, assignment: before } of inOrder(task.members)) {
     // If a topic has fewer partitions than subscribers, they run out, and further members can skip the topic.
-    const left = open.get(subscribed)!.filter(({ least, longer, served }) => least > 0 || served < longer);
+    const left = open.get(subscribed)!.filter(({ min, longer, served }) => min > 0 || served < longer);
     open.set(subscribed, left);
     const assignment = new Map(left.map((pieces) => [pieces.topicId, nextPiece(pieces)]));
     assignments.set(memberId, isSame(before, assignment) ? before : assignment);
@@ -41,7 +41,7 @@ function piecesBySubscription({ members, topics }: AssignmentTask): Map<Readonly
     const topic = topics.get(topicId);
     assert(topic !== undefined, 'assignor: a member subscribes to a topic that does not exist');
     const { partitions } = topic;
-    pieces.set(topicId, { topicId, least: Math.floor(partitions / count), longer: partitions % count, served: 0 });
+    pieces.set(topicId, { topicId, min: Math.floor(partitions / count), longer: partitions % count, served: 0 });
   }
   return new Map(
     Array.from(memberCounts.keys(), (subscribed) => [subscribed, Array.from(subscribed, (id) => pieces.get(id)!)]),
@@ -49,10 +49,10 @@ function piecesBySubscription({ members, topics }: AssignmentTask): Map<Readonly
 }
 
 function nextPiece(pieces: Pieces): number[] {
-  const { least, longer, served } = pieces;
+  const { min, longer, served } = pieces;
   pieces.served += 1;
-  const first = served * least + Math.min(served, longer);
-  return Array.from({ length: served < longer ? least + 1 : least }, (_, index) => first + index);
+  const first = served * min + Math.min(served, longer);
+  return Array.from({ length: served < longer ? min + 1 : min }, (_, index) => first + index);
 }
 
 /** Static members come first, sorted by their instance ids, which stay the same when a process restarts. */

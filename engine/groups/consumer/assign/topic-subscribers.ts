@@ -30,15 +30,15 @@ export class TopicSubscribers {
    */
   begin(members: readonly number[]): number {
     this.length = members.length;
-    const [least, most] = this.sort(members);
+    const [min, max] = this.sort(members);
     this.lowEnd = 0;
     this.lowNext = 0;
-    this.lowLoad = least - 1;
+    this.lowLoad = min - 1;
     this.highStart = members.length;
     this.highEnd = members.length;
     this.highNext = members.length - 1;
-    this.highLoad = most + 1;
-    return most - least;
+    this.highLoad = max + 1;
+    return max - min;
   }
 
   /** Whether another move, from the highest load to the lowest, would not make the loads more equal. */
@@ -47,7 +47,7 @@ export class TopicSubscribers {
   }
 
   /** The member that gets the next partition. */
-  nextLeast(): number {
+  nextMin(): number {
     if (this.lowNext >= this.lowEnd) {
       this.lowLoad += 1;
       while (this.lowEnd < this.length && this.loadAt(this.lowEnd) === this.lowLoad) this.lowEnd += 1;
@@ -61,7 +61,7 @@ export class TopicSubscribers {
   /**
    * The member that gives the next partition away; -1 for none. `canGive` says whether a member has one of this topic.
    */
-  nextMost(canGive: (member: number) => boolean): number {
+  nextMax(canGive: (member: number) => boolean): number {
     for (;;) {
       if (this.highNext < this.highStart) this.extendHigh();
       if (this.highNext < 0) return -1;
@@ -90,26 +90,26 @@ export class TopicSubscribers {
   /** Sorts by load, then by number. The loads of one topic's subscribers are usually close together. */
   private sort(members: readonly number[]): [least: number, most: number] {
     const { loads, order, counts } = this;
-    let least = Number.POSITIVE_INFINITY;
-    let most = 0;
+    let min = Number.POSITIVE_INFINITY;
+    let max = 0;
     for (const member of members) {
-      least = Math.min(least, loads[member]!);
-      most = Math.max(most, loads[member]!);
+      min = Math.min(min, loads[member]!);
+      max = Math.max(max, loads[member]!);
     }
-    if (most - least > members.length * 4) {
+    if (max - min > members.length * 4) {
       order.set(members);
       order.subarray(0, members.length).sort((a, b) => loads[a]! - loads[b]! || a - b);
-      return [least, most];
+      return [min, max];
     }
     counts.length = 0;
-    for (let load = least; load <= most + 1; load++) counts.push(0);
-    for (const member of members) counts[loads[member]! - least + 1]! += 1;
+    for (let load = min; load <= max + 1; load++) counts.push(0);
+    for (const member of members) counts[loads[member]! - min + 1]! += 1;
     for (let i = 1; i < counts.length; i++) counts[i]! += counts[i - 1]!;
     for (const member of members) {
-      const load = loads[member]! - least;
+      const load = loads[member]! - min;
       order[counts[load]!] = member;
       counts[load]! += 1;
     }
-    return [least, most];
+    return [min, max];
   }
 }

@@ -25,12 +25,12 @@ export function assignAlike(task: AssignmentTask, topicIds: readonly string[]): 
  * the last ones.
  */
 function quotasOf({ sizes, count }: PartitionOwners): Int32Array {
-  const least = Math.floor(count / sizes.length);
+  const min = Math.floor(count / sizes.length);
   let longer = count % sizes.length;
   return sizes.map((size, member) => {
-    const isLonger = longer > 0 && (size > least || sizes.length - member <= longer);
+    const isLonger = longer > 0 && (size > min || sizes.length - member <= longer);
     if (isLonger) longer -= 1;
-    return isLonger ? least + 1 : least;
+    return isLonger ? min + 1 : min;
   });
 }
 

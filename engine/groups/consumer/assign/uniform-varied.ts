@@ -6,7 +6,7 @@ import type { AssignedPartitions, AssignmentTask } from './types.ts';
 /**
  * With overlapping subscriptions, it may take many rounds until nothing moves. Each round about halves the differences.
  */
-const mostRounds = 16;
+const maxRounds = 16;
 
 interface Topic {
   readonly topicId: string;
@@ -32,7 +32,7 @@ export function assignVaried(task: AssignmentTask): Map<string, AssignedPartitio
       if (places.owners[partition] !== nobody) continue;
       if (!isBegun) order.begin(subscribers);
       isBegun = true;
-      places.give(partition, order.nextLeast());
+      places.give(partition, order.nextMin());
     }
   }
   balance(topics, places, order);
@@ -79,7 +79,7 @@ function balance(topics: readonly Topic[], places: PartitionOwners, order: Topic
   const last = new Int32Array(places.sizes.length).fill(nobody);
   const before = new Int32Array(places.count);
   let left = shared.length;
-  for (let step = 0; left > 0 && step < mostRounds * shared.length; step++) {
+  for (let step = 0; left > 0 && step < maxRounds * shared.length; step++) {
     const topic = shared[step % shared.length]!;
     const isChanged = order.begin(topics[topic]!.subscribers) > 1 && balanceTopic(places, topic, order, last, before);
     left = isChanged ? shared.length - 1 : left - 1;
@@ -102,9 +102,9 @@ function balanceTopic(
   const owners = places.owners.slice(start, end);
   let isChanged = false;
   for (;;) {
-    const giver = order.nextMost((member) => last[member] !== nobody);
+    const giver = order.nextMax((member) => last[member] !== nobody);
     if (giver === -1) break;
-    const taker = order.nextLeast();
+    const taker = order.nextMin();
     if (order.isBalanced) break;
     const partition = last[giver]!;
     last[giver] = before[partition]!;

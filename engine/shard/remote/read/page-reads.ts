@@ -8,7 +8,7 @@ import {
   type AskingLog,
   pageService,
   type ReadPage,
-  type ReadRefusal,
+  type ReadRejection,
   searchBytes,
 } from '../../../remote/read/questions.ts';
 import { Slab } from '../../../remote/read/slab.ts';
@@ -17,14 +17,14 @@ import type { TierPage } from '../../../replica/tier.ts';
 
 const mib = 1024 * 1024;
 /** What a shard keeps and reads at a time. Further reads wait for room. */
-const mostKeptBytes = 48 * mib;
-const pageBytes = { least: mib / 4, most: 8 * mib } as const;
+const maxKeptBytes = 48 * mib;
+const pageBytes = { min: mib / 4, max: 8 * mib } as const;
 /** For each partition. Further readers wait until a read ends. */
-const mostReads = 16;
-const mostPages = 48;
+const maxReads = 16;
+const maxPages = 48;
 /** A reader that goes on where it stopped finds this many pages ready, and the remote thread reads on beyond them. */
 const pagesAhead = 2;
-const mostAheadBytes = 16 * mib;
+const maxAheadBytes = 16 * mib;
 /** Before a read is tried again. */
 const pauseMs = { failed: 500, refused: 100 } as const;
 /** A failure is returned to clients only for this long. Otherwise they would retry in a tight loop. */
@@ -84,7 +84,7 @@ export class PageReads {
   private readonly patienceMs: () => number;
   private readonly cache: BoundedCache;
   private readonly byPartition = new WeakMap<Partition, PartitionPages>();
-  private readonly slab = new Slab(mostKeptBytes, SharedArrayBuffer);
+  private readonly slab = new Slab(maxKeptBytes, SharedArrayBuffer);
   private readonly queue = new Fifo<Read>();
   private roomTimer: Timer | undefined;
 
@@ -93,7 +93,7 @@ export class PageReads {
     this.link = link;
     this.clock = clock;
     this.patienceMs = patienceMs;
-    this.cache = new BoundedCache(clock, { mostBytes: () => mostKeptBytes, promisedMs: 2000, keptMs: () => 30_000 });
+    this.cache = new BoundedCache(clock, { maxBytes: () => maxKeptBytes, promisedMs: 2000, keptMs: () => 30_000 });
   }
 
   page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null {
@@ -101,7 +101,7 @@ export class PageReads {
     this.byPartition.set(partition, of);
     const page = pageWith(of, offset, readsCommitted);
     if (page !== undefined) return page;
-    const sizeBytes = Math.min(Math.max(maxBytes, pageBytes.least), pageBytes.most);
+    const sizeBytes = Math.min(Math.max(maxBytes, pageBytes.min), pageBytes.max);
     const read = readOf(of, offset, readsCommitted) ?? this.begin(partition, of, offset, sizeBytes, readsCommitted, 0);
     if (read === undefined) return null;
     read.isWanted = true;
@@ -144,7 +144,7 @@ export class PageReads {
     readsCommitted: boolean,
     depth: number,
   ): Read | undefined {
-    if (of.reads.size >= mostReads) return undefined;
+    if (of.reads.size >= maxReads) return undefined;
     const before = of.pages.values().find(({ upTo }) => upTo === offset);
     const runBytes = before === undefined ? 0 : before.runBytes + before.bytes.length;
     const terms = { partition, of, offset, maxBytes, readsCommitted, runBytes, depth };
@@ -181,22 +181,22 @@ export class PageReads {
     enter(read, 'reading');
     const { partition, offset, maxBytes, readsCommitted } = read;
     let hasReturned = false;
-    const ended = (answer: ReadPage | ReadRefusal): void => {
+    const ended = (response: ReadPage | ReadRejection): void => {
       // A synchronous response is deferred, so that waiting fetches are not woken within the call that began the read.
-      if (!hasReturned) this.clock.schedule(0, () => ended(answer));
+      if (!hasReturned) this.clock.schedule(0, () => ended(response));
       else {
         this.cache.release(roomFor(read));
         if (!this.isCurrent(read)) this.end(read);
-        else if ('refusal' in answer) this.refused(read, answer.refusal);
-        else this.addAborted(read, answer);
+        else if ('error' in response) this.refused(read, response.error);
+        else this.addAborted(read, response);
         this.sendQueued();
       }
     };
     if (this.isCurrent(read)) {
       const bound = boundOf(partition, readsCommitted);
-      const aheadBytes = Math.min(2 * read.runBytes, mostAheadBytes);
+      const aheadBytes = Math.min(2 * read.runBytes, maxAheadBytes);
       read.into = this.slab.take(roomFor(read));
-      const question = {
+      const request = {
         log: askingLog(partition),
         offset,
         bound,
@@ -206,8 +206,8 @@ export class PageReads {
         into: read.into,
       };
       // The remote thread is starting, or starting again.
-      this.link.ask(pageService, question, (_error, answer) => ended(answer ?? { refusal: 'loading' }));
-    } else ended({ refusal: 'absent' });
+      this.link.ask(pageService, request, (_error, response) => ended(response ?? { error: 'loading' }));
+    } else ended({ error: 'absent' });
     hasReturned = true;
   }
 
@@ -250,7 +250,7 @@ export class PageReads {
         this.slab.giveBack(into);
       },
     };
-    if (of.pages.size >= mostPages) this.cache.drop(of.pages.values().next().value!);
+    if (of.pages.size >= maxPages) this.cache.drop(of.pages.values().next().value!);
     of.pages.add(page);
     this.cache.add(page);
     of.reads.delete(read);
@@ -258,12 +258,12 @@ export class PageReads {
     this.end(read);
   }
 
-  private refused(read: Read, refusal: ReadRefusal['refusal']): void {
-    if (refusal === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
-    else if (refusal === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
+  private refused(read: Read, error: ReadRejection['error']): void {
+    if (error === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
+    else if (error === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
     else {
       // A quota is no failure, however long it holds the read back.
-      if (refusal === 'throttled') this.endDeadline(read);
+      if (error === 'throttled') this.endDeadline(read);
       this.tryAgain(read, pauseMs.refused, 0);
     }
   }

@@ -6,7 +6,7 @@ import {
   ageService,
   beginningService,
   highestService,
-  type ReadRefusal,
+  type ReadRejection,
   timeService,
 } from '../../../remote/read/questions.ts';
 import type { Partition } from '../../../replica/partition.ts';
@@ -14,13 +14,13 @@ import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier
 import { askingLog, PageReads } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
-const leastPatienceMs = 10_000;
+const minPatienceMs = 10_000;
 /** Before a look-up is tried again. */
 const pauseMs = 100;
 /** A scrape does not wait long for the age of a segment. */
 const ageWaitMs = 1000;
 
-const whyNoBeginning: Readonly<Record<ReadRefusal['refusal'], string>> = {
+const whyNoBeginning: Readonly<Record<ReadRejection['error'], string>> = {
   absent: '__remote_log_metadata has no segment with the offset before the local start of the leader',
   loading: '__remote_log_metadata is not read yet',
   busy: 'too many reads of the tier wait',
@@ -52,7 +52,7 @@ export class ShardReads implements ReplicaTier {
     this.link = link;
     this.clock = clock;
     this.settings = settings;
-    const patienceMs = (): number => Math.max(settings().number('remote.fetch.max.wait.ms'), leastPatienceMs);
+    const patienceMs = (): number => Math.max(settings().number('remote.fetch.max.wait.ms'), minPatienceMs);
     this.pages = new PageReads(link, clock, patienceMs);
   }
 
@@ -74,16 +74,16 @@ export class ShardReads implements ReplicaTier {
 
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void {
     const end = this.within<number>(ageWaitMs, -1, done);
-    this.link.ask(ageService, { log: askingLog(partition), offset }, (_error, answer) =>
-      end(answer !== undefined && 'timestampMs' in answer ? answer.timestampMs : -1),
+    this.link.ask(ageService, { log: askingLog(partition), offset }, (_error, response) =>
+      end(response !== undefined && 'timestampMs' in response ? response.timestampMs : -1),
     );
   }
 
   beginning(...[{ identity }, offset, epoch, done]: Parameters<ReplicaTier['beginning']>): void {
     const { topic, topicId, partition } = identity;
-    this.link.ask(beginningService, { topic, topicId, partition, offset, epoch }, (error, answer) => {
-      if (answer === undefined) done(error!.message);
-      else done('refusal' in answer ? whyNoBeginning[answer.refusal] : answer);
+    this.link.ask(beginningService, { topic, topicId, partition, offset, epoch }, (error, response) => {
+      if (response === undefined) done(error!.message);
+      else done('error' in response ? whyNoBeginning[response.error] : response);
     });
   }
 
@@ -137,25 +137,25 @@ export class ShardReads implements ReplicaTier {
         return;
       }
       const isGreatest = timestampMs === lookupTimestamp.maxTimestamp;
-      const question = {
+      const request = {
         log: askingLog(partition),
         timestampMs: isGreatest ? Math.max(local.timestampMs, 0) : timestampMs,
         isGreatest,
       };
-      this.ask(lookUp, timeService, question, (tiered) => lookUp.end(tiered.offset >= 0 ? tiered : local));
+      this.ask(lookUp, timeService, request, (tiered) => lookUp.end(tiered.offset >= 0 ? tiered : local));
     });
   }
 
-  private ask<Question, Answer extends object>(
+  private ask<Request, Response extends object>(
     lookUp: LookUp,
-    service: Service<Question, Answer | ReadRefusal>,
-    question: Question,
-    answered: (answer: Answer) => void,
+    service: Service<Request, Response | ReadRejection>,
+    request: Request,
+    onResponse: (response: Response) => void,
   ): void {
-    this.link.ask(service, question, (_error, answer) => {
+    this.link.ask(service, request, (_error, response) => {
       if (lookUp.isOver) return;
-      if (answer !== undefined && !('refusal' in answer)) answered(answer);
-      else if (answer?.refusal === 'failed') lookUp.end(errorCode.KAFKA_STORAGE_ERROR);
+      if (response !== undefined && !('error' in response)) onResponse(response);
+      else if (response?.error === 'failed') lookUp.end(errorCode.KAFKA_STORAGE_ERROR);
       else this.clock.schedule(pauseMs, () => this.tryLookUp(lookUp));
     });
   }

@@ -48,11 +48,11 @@ test('at full speed a request counts from when it had its place in flight, thoug
   const large = { recordBytes: 1000, batchBytes: 1_000_000 };
   const frames = await produceFrames({ topic, connections: 1, shape: large, acks: -1 });
   const target = await serve(t, (socket) => {
-    let [bytes, answered] = [0, 0];
+    let [bytes, responded] = [0, 0];
     socket.pause().on('data', (chunk) => {
       bytes += chunk.length;
       const whole = Math.min(inFlight, Math.floor(bytes / frames.frames[0].bytes.length));
-      for (; answered < whole; answered++) socket.write(frames.answers[0]);
+      for (; responded < whole; responded++) socket.write(frames.responses[0]);
     });
     setTimeout(() => socket.resume(), stallMs);
   });
@@ -107,7 +107,7 @@ async function againstStall(
   load: { readonly durationMs: number; readonly warmUpMs?: number; readonly rate?: number },
 ): Promise<Round> {
   const frames = await produceFrames({ topic, connections: 1, shape, acks: -1 });
-  const target = await serve(t, (socket) => answerAfter(socket, stallMs, frames.answers[0]));
+  const target = await serve(t, (socket) => respondAfter(socket, stallMs, frames.responses[0]));
   return runClient(target, frames, { ...usual, warmUpMs: 0, ...load, connections: 1, inFlight: 1 });
 }
 
@@ -124,24 +124,24 @@ async function serve(t: TestContext, accepted: (socket: Socket) => void): Promis
   return { name: 'sink', port: address.port, pid: process.pid, startMs: null, stop: () => Promise.resolve('') };
 }
 
-function answerAfter(socket: Socket, stallMs: number, answer: Buffer): void {
+function respondAfter(socket: Socket, stallMs: number, response: Buffer): void {
   let bytes = Buffer.alloc(0);
   let owed = 0;
   let isOpen = false;
-  const answerAll = () => {
-    for (; owed > 0; owed--) socket.write(answer);
+  const respondToAll = () => {
+    for (; owed > 0; owed--) socket.write(response);
   };
   socket.once('data', () =>
     setTimeout(() => {
       isOpen = true;
-      answerAll();
+      respondToAll();
     }, stallMs),
   );
   socket.on('data', (chunk) => {
     bytes = Buffer.concat([bytes, chunk]);
     for (; bytes.length >= 4 && bytes.length >= bytes.readUInt32BE(0) + 4; owed++)
       bytes = bytes.subarray(bytes.readUInt32BE(0) + 4);
-    if (isOpen) answerAll();
+    if (isOpen) respondToAll();
   });
 }
 

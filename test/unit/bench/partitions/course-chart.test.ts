@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { courseChart } from '../../../../bench/partitions/course-chart.ts';
+import { timelineChart } from '../../../../bench/partitions/course-chart.ts';
 
 test('the course of a run is drawn to scale, with a mark for each step', () => {
   const moments = [0, 500, 1000].map((atMs) => ({ atMs, residentMb: atMs, files: 10, processors: 1 }));
-  const svg = courseChart('a < b', {
+  const svg = timelineChart('a < b', {
     moments,
     holds: [{ atMs: 500, thread: 'node thread 0', ms: 100 }],
     steps: [
@@ -24,5 +24,5 @@ test('the course of a run is drawn to scale, with a mark for each step', () => {
 });
 
 test('a run that ended before anything was measured has a picture too', () => {
-  assert.doesNotMatch(courseChart('none', { moments: [], holds: [], steps: [] }), /NaN|Infinity/);
+  assert.doesNotMatch(timelineChart('none', { moments: [], holds: [], steps: [] }), /NaN|Infinity/);
 });

@@ -37,7 +37,7 @@ class Stage {
     });
   }
 
-  answer(node: number, { key, message }: ScriptedRequest): object | null {
+  respond(node: number, { key, message }: ScriptedRequest): object | null {
     const brokers = this.nodes.map(({ port }, nodeId) => ({ nodeId, host: '127.0.0.1', port }));
     const ofPartition = (data: object) => {
       const partitions = [
@@ -67,7 +67,7 @@ class Stage {
 async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}, leaders = [0]) {
   const stage = new Stage();
   stage.leaders = leaders;
-  for (const node of [0, 1]) stage.nodes.push(await ScriptedBroker.listen((request) => stage.answer(node, request)));
+  for (const node of [0, 1]) stage.nodes.push(await ScriptedBroker.listen((request) => stage.respond(node, request)));
   const client = await connect({ bootstrap: stage.nodes[0]!.bootstrap, retryBackoffMs: 1 });
   const consumer = client.shareConsumer({ group: 'workers', topics: ['jobs'], ...settings });
   t.after(async () => {

@@ -9,7 +9,7 @@ const [first, second] = [1, 2].map((row) => ({ row, topicGeneration: 0 }));
 function admitted(partitions = [first], codes = [0]): Admissions {
   const admissions = new Admissions();
   admissions.asked(participant);
-  admissions.answered(participant, partitions, codes, 1000);
+  admissions.onResponse(participant, partitions, codes, 1000);
   return admissions;
 }
 
@@ -33,7 +33,7 @@ test('a request does not overtake one for which the coordinator is still being a
   const admissions = admitted();
   admissions.asked(participant);
   assert.equal(admissions.find(participant, [first], 1001), undefined);
-  admissions.answered(participant, [second], [0], 1002);
+  admissions.onResponse(participant, [second], [0], 1002);
   assert.equal(admissions.find(participant, [first, second], 1003), 1002);
 });
 
@@ -41,7 +41,7 @@ test('clients whose epoch stays the same are asked for each time', () => {
   const older = { ...participant, adds: false };
   const admissions = new Admissions();
   admissions.asked(older);
-  admissions.answered(older, [first], [0], 1000);
+  admissions.onResponse(older, [first], [0], 1000);
   assert.equal(admissions.find(older, [first], 1001), undefined);
 });
 
@@ -49,7 +49,7 @@ test('only so many are remembered, the newest', () => {
   const admissions = new Admissions();
   for (let row = 0; row <= limits.admissions; row++) {
     admissions.asked(participant);
-    admissions.answered(participant, [{ row, topicGeneration: 0 }], [0], 1000);
+    admissions.onResponse(participant, [{ row, topicGeneration: 0 }], [0], 1000);
   }
   assert.equal(admissions.find(participant, [{ row: 0, topicGeneration: 0 }], 1001), undefined);
   assert.equal(admissions.find(participant, [{ row: limits.admissions, topicGeneration: 0 }], 1001), 1000);

@@ -35,20 +35,20 @@ function broker(match = '') {
     checksum,
     compression,
     random: new SeededRandom(1),
-    mostBytes: 10_000,
+    maxBytes: 10_000,
     bytesPerSecond: 10_000,
     subscriptions: () => subscriptions,
     pushed: (push) => pushes.push(push),
   });
   const connect = (clientId = 'c') => {
     const context = requestOf(clientId);
-    let answer = telemetry.subscribe(reservedUuid.zero, context);
-    const clientInstanceId = answer.clientInstanceId!;
+    let response = telemetry.subscribe(reservedUuid.zero, context);
+    const clientInstanceId = response.clientInstanceId!;
     const push = (metrics: Uint8Array = Uint8Array.of(1), compressionType = 0) => {
-      const fields = { clientInstanceId, subscriptionId: answer.subscriptionId!, compressionType, metrics };
+      const fields = { clientInstanceId, subscriptionId: response.subscriptionId!, compressionType, metrics };
       return errorName(telemetry.push({ ...fields, terminating: false, unknownTaggedFields: [] }, context));
     };
-    return { push, first: answer, ask: () => (answer = telemetry.subscribe(clientInstanceId, context)) };
+    return { push, first: response, ask: () => (response = telemetry.subscribe(clientInstanceId, context)) };
   };
   return { clock, pushes, subscriptions, connect };
 }

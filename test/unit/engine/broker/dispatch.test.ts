@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AnswerServices } from '#engine/broker/answer.ts';
+import type { ResponseServices } from '#engine/broker/answer.ts';
 import { type ApiHandler, decoded, type Handle } from '#engine/broker/api.ts';
 import { type DispatchedConnection, Dispatcher } from '#engine/broker/dispatch.ts';
-import { LongAnswers } from '#engine/broker/long-answers.ts';
+import { LongResponses } from '#engine/broker/long-answers.ts';
 import type { Request } from '#engine/broker/request.ts';
 import { type ApiRow, apiRow } from '#engine/protocol/api-table.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
@@ -90,23 +90,23 @@ function keeper(api: ApiRow, overlaps: boolean) {
 function setUp(...rows: ApiHandler[]) {
   const logger = new MemoryLogger();
   const tooNew: Request[] = [];
-  const answerUnsupported = (request: Request): void => {
+  const respondUnsupported = (request: Request): void => {
     tooNew.push(request);
   };
-  const withVersions = rows.map((row) => (row.api === apiVersions ? { ...row, answerUnsupported } : row));
+  const withVersions = rows.map((row) => (row.api === apiVersions ? { ...row, respondUnsupported } : row));
   const dispatcher = new Dispatcher({ rows: withVersions, logger });
   return { connection: new FakeConnection(dispatcher), logger, tooNew };
 }
 
-function answerServices(fail: (error: unknown) => void): AnswerServices {
-  const longAnswers = new LongAnswers(new SteppedClock());
-  return { fail: (_context, error) => fail(error), responds: () => {}, longAnswers };
+function responseServices(fail: (error: unknown) => void): ResponseServices {
+  const longResponses = new LongResponses(new SteppedClock());
+  return { fail: (_context, error) => fail(error), responds: () => {}, longResponses };
 }
 
-function decodedRow(api: ApiRow, handle: Handle<object, object, null>, answers: AnswerServices): ApiHandler {
+function decodedRow(api: ApiRow, handle: Handle<object, object, null>, responses: ResponseServices): ApiHandler {
   return decoded(handle)(api, {
     services: null,
-    answers,
+    responses,
     guard: new Guard(unchecked, { topicName: () => undefined }),
     carried: [],
     apis: [],
@@ -120,13 +120,13 @@ test('requests that overlap start together; any other waits for all before it, a
   const { connection } = setUp(produces.handler, others.handler);
   connection.send(frame(0, 3), frame(0, 3), frame(3, 1), frame(0, 3));
   assert.deepEqual([produces.started.length, others.started.length], [2, 0]);
-  produces.started[1]!.answerBody([]);
+  produces.started[1]!.respondToBody([]);
   connection.proceed();
   assert.equal(others.started.length, 0);
-  produces.started[0]!.answerBody([]);
+  produces.started[0]!.respondToBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, others.started.length], [2, 1]);
-  others.started[0]!.answerBody([]);
+  others.started[0]!.respondToBody([]);
   connection.proceed();
   assert.equal(produces.started.length, 3);
 });
@@ -137,10 +137,10 @@ test('requests of two APIs that overlap, each its own, wait for each other', () 
   const { connection } = setUp(produces.handler, commits.handler);
   connection.send(frame(0, 3), frame(8, 2), frame(8, 2), frame(0, 3));
   assert.deepEqual([produces.started.length, commits.started.length], [1, 0]);
-  produces.started[0]!.answerBody([]);
+  produces.started[0]!.respondToBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, commits.started.length], [1, 2]);
-  for (const commit of commits.started) commit.answerBody([]);
+  for (const commit of commits.started) commit.respondToBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, commits.started.length], [2, 2]);
 });
@@ -216,14 +216,14 @@ test('a codec that is being loaded holds back what follows on the connection', a
       order.push('metadata');
       respond({ topics: [] });
     },
-    answerServices((error) => failed.push(error)),
+    responseServices((error) => failed.push(error)),
   );
   const after: ApiHandler = {
     api: produce,
     overlaps: true,
     start(request) {
       order.push('produce');
-      request.answerBody([]);
+      request.respondToBody([]);
       return true;
     },
   };
@@ -247,7 +247,7 @@ test('codecs that cannot be loaded, and answers that cannot be written, fail the
     const row = decodedRow(
       api,
       () => assert.fail('was handled'),
-      answerServices((error) => {
+      responseServices((error) => {
         failures.push(error);
         resolve();
       }),
@@ -259,7 +259,7 @@ test('codecs that cannot be loaded, and answers that cannot be written, fail the
     const row = decodedRow(
       metadata,
       (_request, _context, _services, respond) => respond({ topics: [{ name: null }] }),
-      answerServices((error) => {
+      responseServices((error) => {
         failures.push(error);
         resolve();
       }),

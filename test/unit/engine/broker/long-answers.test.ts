@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LongAnswers } from '#engine/broker/long-answers.ts';
+import { LongResponses } from '#engine/broker/long-answers.ts';
 import { Request } from '#engine/broker/request.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { FakeBroker, FakeExchange } from '../../../support/worlds/fake-broker-services.ts';
@@ -13,7 +13,7 @@ function request(): Request {
 
 test('an answer that fails in any of its steps fails alone, and those that wait have their turn', () => {
   const clock = new SteppedClock();
-  const answers = new LongAnswers(clock);
+  const responses = new LongResponses(clock);
   const told: unknown[] = [];
   const prepare = (name: string, failsAt: number): void => {
     const steps = function* (): Generator<undefined, string, undefined> {
@@ -27,7 +27,7 @@ test('an answer that fails in any of its steps fails alone, and those that wait 
       told.push(made);
       if (failsAt === 3) throw new Error(`${name} failed at the end`);
     };
-    answers.prepare(request(), steps, done, (error) => told.push((error as Error).message));
+    responses.prepare(request(), steps, done, (error) => told.push((error as Error).message));
   };
   for (const [index, name] of ['a', 'b', 'c', 'd', 'e'].entries()) prepare(name, index);
   while (clock.fireDue());

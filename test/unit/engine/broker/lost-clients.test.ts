@@ -7,7 +7,7 @@ import { apiRow } from '#engine/protocol/api-table.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { FakeBroker, FakeExchange } from '../../../support/worlds/fake-broker-services.ts';
 
-const { questions, withinMs } = lostClientLimits;
+const { requests, withinMs } = lostClientLimits;
 const ofTopic = (name: string) => ({ topics: [{ name }], allowAutoTopicCreation: true });
 
 /** A broker with a connection that was just accepted. */
@@ -24,7 +24,7 @@ function connect(broker: FakeBroker): void {
   Object.assign(broker.peer, { hasArrived: false, asking: undefined });
 }
 
-async function ask(broker: FakeBroker, message: object, times: number = questions, everyMs = 1000): Promise<number> {
+async function ask(broker: FakeBroker, message: object, times: number = requests, everyMs = 1000): Promise<number> {
   for (let count = 0; count < times; count++) {
     broker.clock.advance(everyMs);
     await broker.call(apiKey.Metadata, 9, message);
@@ -34,7 +34,7 @@ async function ask(broker: FakeBroker, message: object, times: number = question
 
 test('a client that asks again and again and never comes is logged once, with the address that it was told', async () => {
   const broker = setUp();
-  assert.equal(await ask(broker, ofTopic('here'), questions - 1), 0);
+  assert.equal(await ask(broker, ofTopic('here'), requests - 1), 0);
   assert.equal(await ask(broker, ofTopic('here'), 1), 1);
   const [line] = broker.logger.lines;
   assert.match(line!.message, /advertised\.listeners/);
@@ -54,7 +54,7 @@ test('a client that asks again and again and never comes is logged once, with th
 test('a client that waits for its group is one that asks, too', async () => {
   const broker = setUp();
   broker.addTopic('__consumer_offsets', { isInternal: true });
-  for (let count = 0; count < questions; count++) {
+  for (let count = 0; count < requests; count++) {
     assert.equal(broker.logger.lines.length, 0);
     await broker.call(apiKey.FindCoordinator, 2, { key: 'group', keyType: 0 });
   }
@@ -68,7 +68,7 @@ test('clients that ask for other reasons are left alone', async () => {
   connect(broker);
   assert.equal(await ask(broker, ofTopic('absent')), 0, 'for a topic that is not there');
   connect(broker);
-  const everyMs = Math.ceil((2 * withinMs) / questions);
+  const everyMs = Math.ceil((2 * withinMs) / requests);
   assert.equal(await ask(broker, ofTopic('here'), 100, everyMs), 0, 'seldom, as monitoring does');
 });
 

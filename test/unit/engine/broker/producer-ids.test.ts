@@ -8,7 +8,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 function setUp() {
   const clock = new SteppedClock();
   const asked: ((block: ProducerIdBlock) => void)[] = [];
-  const ids = new ProducerIds((answered) => asked.push(answered), clock);
+  const ids = new ProducerIds((onResponse) => asked.push(onResponse), clock);
   const taken: (bigint | number)[] = [];
   const take = () => ids.take((code, id) => taken.push(code === 0 ? id : code));
   const give = (firstId: bigint, count: number) => asked.shift()!({ errorCode: 0, firstId, count });

@@ -8,10 +8,10 @@ test('the smallest of many, in order, however they come', () => {
     fc.property(
       fc.uniqueArray(fc.string({ maxLength: 4 }), { maxLength: 60 }),
       fc.integer({ min: 1, max: 20 }),
-      (names, most) => {
-        const smallest = new SmallestNames(most);
+      (names, max) => {
+        const smallest = new SmallestNames(max);
         for (const name of names) smallest.add(name);
-        assert.deepEqual(smallest.sorted(), [...names].sort().slice(0, most));
+        assert.deepEqual(smallest.sorted(), [...names].sort().slice(0, max));
       },
     ),
   );

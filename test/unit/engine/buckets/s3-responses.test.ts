@@ -58,14 +58,14 @@ test('a throttled request is retried for as long as s3.api.call.timeout allows',
 });
 
 test('a bucket with Object Lock gets Content-MD5 from its first refusal on', async (t) => {
-  let refusals = 0;
+  let errors = 0;
   const store = await storeWith(t, (method, headers, response) => {
     if (method !== 'PUT' || headers['content-md5'] !== undefined) return false;
-    refusals++;
+    errors++;
     return refuse(response, 400, 'InvalidRequest', 'Content-MD5 OR x-amz-checksum- HTTP header is required');
   });
   for (const key of ['a', 'b']) await store.put(key, content);
-  assert.equal(refusals, 1);
+  assert.equal(errors, 1);
 });
 
 test("requests are signed with the server's time once it has refused a skewed one", async (t) => {

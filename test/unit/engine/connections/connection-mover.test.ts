@@ -88,8 +88,8 @@ test('pipelined requests, cut anywhere, run once and in order while their connec
     }
     await group.settle();
     const wanted = acks.flatMap((each, index) => (each === 0 ? [] : [[index, index]]));
-    const answers = client.answers().map((frame) => [Buffer.from(frame).readInt32BE(0), offsetIn(frame)]);
-    assert.deepEqual(answers, wanted, `seed ${seed}`);
+    const responses = client.respondsTo().map((frame) => [Buffer.from(frame).readInt32BE(0), offsetIn(frame)]);
+    assert.deepEqual(responses, wanted, `seed ${seed}`);
     assert.ok(homes.size > 3, `seed ${seed}: it moved ${homes.size - 1} times`);
     client.close();
     await group.settle();
@@ -114,19 +114,19 @@ test('a frame that is too large to carry is served first', async () => {
   assert.deepEqual(counts(), [0, 1]);
   client.send(small);
   await group.settle();
-  assert.equal(client.answers().length, 2);
+  assert.equal(client.respondsTo().length, 2);
 });
 
 test('a parked fetch is answered early, and its session continues on each new shard', async () => {
   const { group, connect, counts, move, pass } = setUp();
   const client = connect();
   const message = fetchMessage(topic.name, new Map([[0, 0]]), { maxWaitMs: 60_000 });
-  const answer = () => decodeFetchResponse(new Reader(client.answers()[0]!.subarray(5)), 12);
+  const respond = () => decodeFetchResponse(new Reader(client.respondsTo()[0]!.subarray(5)), 12);
   client.send(fetchFrame({ ...message, sessionEpoch: 0 }, 12));
   await pass(10);
   move(0, 1);
   await pass(1);
-  const { sessionId } = answer();
+  const { sessionId } = respond();
   assert.notEqual(sessionId, 0);
   assert.deepEqual(counts(), [0, 1]);
   move(1, 0);
@@ -134,7 +134,7 @@ test('a parked fetch is answered early, and its session continues on each new sh
   client.send(fetchFrame({ ...message, topics: [], sessionId, sessionEpoch: 1 }, 12));
   connect(1).send(produce(10));
   await pass(1);
-  const next = answer();
+  const next = respond();
   assert.deepEqual(
     [next.errorCode, next.sessionId, next.responses[0]!.partitions[0]!.highWatermark],
     [0, sessionId, 1n],
@@ -155,7 +155,7 @@ test('a connection that does not drain is served again, and moves when it has', 
   await pass(1);
   client.send(hello);
   await pass(1);
-  assert.deepEqual([client.answers().length, counts()], [2, [1, 0]]);
+  assert.deepEqual([client.respondsTo().length, counts()], [2, [1, 0]]);
   client.release();
   await pass(1);
   assert.deepEqual(counts(), [0, 1]);
@@ -186,23 +186,23 @@ test('a connection whose transport cannot move stays, and is served', async () =
   client.send(Buffer.concat([hello, hello, hello]));
   move(0, 1);
   await group.settle();
-  assert.deepEqual([client.answers().length, client.isPaused, counts()], [3, false, [1, 0]]);
+  assert.deepEqual([client.respondsTo().length, client.isPaused, counts()], [3, false, [1, 0]]);
 });
 
 test('a connection moves only after it has authenticated, and not during a re-authentication', async () => {
   const { group, connect, counts, move } = setUp();
   const [fresh, renewing] = [connect(), connect()];
   servedOf(fresh).peer.isAuthenticated = false;
-  servedOf(renewing).peer.logIn = { isRunning: true } as never;
+  servedOf(renewing).peer.authentication = { isRunning: true } as never;
   move(0, 1);
   for (const client of [fresh, renewing]) client.send(hello);
   await group.settle();
-  assert.deepEqual([fresh.answers().length, renewing.answers().length, counts()], [1, 1, [2, 0]]);
+  assert.deepEqual([fresh.respondsTo().length, renewing.respondsTo().length, counts()], [1, 1, [2, 0]]);
   servedOf(fresh).peer.isAuthenticated = true;
-  servedOf(renewing).peer.logIn = undefined;
+  servedOf(renewing).peer.authentication = undefined;
   for (const client of [fresh, renewing]) client.send(hello);
   await group.settle();
-  assert.deepEqual([fresh.answers().length, renewing.answers().length, counts()], [1, 1, [0, 2]]);
+  assert.deepEqual([fresh.respondsTo().length, renewing.respondsTo().length, counts()], [1, 1, [0, 2]]);
 });
 
 test('a move ends neither throttling, nor the idle time, nor the lifetime of a SASL session', async () => {
@@ -213,16 +213,16 @@ test('a move ends neither throttling, nor the idle time, nor the lifetime of a S
   // The first request of an API waits for its codec.
   throttled.send(hello);
   await pass(300_000);
-  assert.equal(throttled.answers().length, 1);
+  assert.equal(throttled.respondsTo().length, 1);
   throttled.send(Buffer.concat([hello, hello]));
   servedOf(throttled).throttled(1000);
   move(0, 1);
   await pass(999);
   expiring.send(produce(10));
   await pass(0);
-  assert.deepEqual([throttled.answers().length, expiring.answers().length, counts()], [1, 1, [0, 3]]);
+  assert.deepEqual([throttled.respondsTo().length, expiring.respondsTo().length, counts()], [1, 1, [0, 3]]);
   await pass(1002);
-  assert.equal(throttled.answers().length, 1);
+  assert.equal(throttled.respondsTo().length, 1);
   expiring.send(produce(10));
   assert.equal(expiring.isDestroyed, true);
   await pass(300_000);

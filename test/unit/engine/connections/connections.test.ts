@@ -20,18 +20,18 @@ test('a thousand requests that come in one go take many turns, in which others a
   const [many, other] = [group.connect(0), group.connect(0)];
   other.send(hello());
   await group.settle();
-  assert.equal(other.answers().length, 1);
+  assert.equal(other.respondsTo().length, 1);
   many.send(Buffer.concat(Array.from({ length: 1000 }, () => hello())));
-  let most = 0;
+  let max = 0;
   let count = 0;
   for (let isMore = true; isMore; ) {
     isMore = group.turn();
-    const answers = many.answers().length;
-    most = Math.max(most, answers);
-    count += answers;
+    const responses = many.respondsTo().length;
+    max = Math.max(max, responses);
+    count += responses;
   }
   assert.equal(count, 1000);
-  assert.ok(most <= 4, `${most} were answered in one turn`);
+  assert.ok(max <= 4, `${max} were answered in one turn`);
 });
 
 test('a peer that reads its answers slowly is not idle, and one that stops is', async () => {
@@ -67,7 +67,7 @@ test('a connection that is quiet holds no memory, also when its last request had
   client.send(Buffer.concat([hello(), hello(30_000)]));
   assert.ok(held() > before, 'the second waits for the first');
   await group.settle();
-  assert.equal(client.answers().length, 2);
+  assert.equal(client.respondsTo().length, 2);
   assert.equal(held(), before);
 });
 
@@ -93,7 +93,7 @@ test('who stops in the middle of a large request keeps others from the controlle
   }
   assert.equal(sent, request.length);
   assert.deepEqual([stuck.isDestroyed, other.isDestroyed], [true, false]);
-  while (other.answers().length === 0) await new Promise((resolve) => setImmediate(resolve));
+  while (other.respondsTo().length === 0) await new Promise((resolve) => setImmediate(resolve));
 });
 
 test('a connection for which there is no room is not read, and is served once another shard has room', async () => {
@@ -112,7 +112,7 @@ test('a connection for which there is no room is not read, and is served once an
   const served = waiting[0] === second ? third! : second!;
   served.send(hello());
   await group.settle();
-  assert.equal(served.answers().length, 1);
+  assert.equal(served.respondsTo().length, 1);
   // However long it waited, it was not idle.
   group.clock.advance(3_600_000);
   served.close();

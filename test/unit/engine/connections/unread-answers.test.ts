@@ -40,12 +40,12 @@ function describeTopics(): Uint8Array {
 }
 
 test('answers that nobody reads take bounded memory, records go on, and who holds it is let go', async (t) => {
-  const bounds: { unreadAnswerBytes: number } = limits;
-  const { unreadAnswerBytes } = bounds;
+  const bounds: { unreadResponseBytes: number } = limits;
+  const { unreadResponseBytes } = bounds;
   t.after(() => {
-    bounds.unreadAnswerBytes = unreadAnswerBytes;
+    bounds.unreadResponseBytes = unreadResponseBytes;
   });
-  bounds.unreadAnswerBytes = 8 * mib;
+  bounds.unreadResponseBytes = 8 * mib;
   const group = new ShardGroup(1, [topic]);
   const request = describeMuch();
   const deaf: FakeClient[] = [];
@@ -64,16 +64,16 @@ test('answers that nobody reads take bounded memory, records go on, and who hold
   const other = group.connect(0);
   other.send(requestFrame(apiKey.ApiVersions, 0, 1, new Uint8Array(0)));
   await group.settle();
-  assert.equal(other.answers().length, 1);
+  assert.equal(other.respondsTo().length, 1);
   other.send(describeTopics());
-  let isAnswered = false;
-  for (let second = 0; second < 60 && !isAnswered; second++) {
+  let hasResponse = false;
+  for (let second = 0; second < 60 && !hasResponse; second++) {
     group.clock.advance(1000);
     group.shards[0]!.tick();
     await group.settle();
-    isAnswered = other.answers().length === 1;
+    hasResponse = other.respondsTo().length === 1;
   }
-  assert.ok(isAnswered, 'it has its turn');
+  assert.ok(hasResponse, 'it has its turn');
   assert.ok(deaf.some((client) => client.isDestroyed));
   assert.equal(other.isDestroyed, false);
 });

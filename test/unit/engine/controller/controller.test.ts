@@ -60,22 +60,22 @@ class Fixture {
   }
 
   /** Answers `{ answer }`, whose `answer` is undefined until there is one. */
-  async send(apiKey: number, version: number, request: object, isOwnBroker = false): Promise<{ answer?: never }> {
+  async send(apiKey: number, version: number, request: object, isOwnBroker = false): Promise<{ response?: never }> {
     const row = apiRow(apiKey);
     assert.ok(row);
     const [requests, responses] = await Promise.all([row.loadRequest(), row.loadResponse()]);
     const writer = new Writer();
     requests.encode(writer, request, version);
     await loadCall(apiKey);
-    const result: { answer?: never } = {};
+    const result: { response?: never } = {};
     this.controller.handle(apiKey, version, writer.toBytes(), { ...from, isOwnBroker }, (body) => {
-      assert.ok(body !== null && result.answer === undefined);
-      result.answer = responses.decode(new Reader(body), version) as never;
+      assert.ok(body !== null && result.response === undefined);
+      result.response = responses.decode(new Reader(body), version) as never;
     });
     return result;
   }
 
-  register(incarnation: number, previousBrokerEpoch = -1n, isOwnBroker = true): Promise<{ answer?: never }> {
+  register(incarnation: number, previousBrokerEpoch = -1n, isOwnBroker = true): Promise<{ response?: never }> {
     const request = {
       brokerId: 1,
       clusterId: settings.clusterId,
@@ -90,7 +90,7 @@ class Fixture {
     return this.send(62, 4, request, isOwnBroker);
   }
 
-  heartbeat(wantShutDown = false): Promise<{ answer?: never }> {
+  heartbeat(wantShutDown = false): Promise<{ response?: never }> {
     return this.send(63, 2, {
       brokerId: 1,
       brokerEpoch: BigInt(this.image.written.broker(1)?.epoch ?? -1),
@@ -102,7 +102,7 @@ class Fixture {
     });
   }
 
-  createTopic(name: string, timeoutMs = 1000, numPartitions = 2): Promise<{ answer?: never }> {
+  createTopic(name: string, timeoutMs = 1000, numPartitions = 2): Promise<{ response?: never }> {
     const topic = { name, numPartitions, replicationFactor: 1, assignments: [], configs: [] };
     return this.send(19, 7, { topics: [topic], timeoutMs, validateOnly: false });
   }
@@ -139,8 +139,8 @@ function untouched(name: string, value: unknown): boolean {
   return (name === 'fenced' || name === 'inControlledShutdown') && value === 0;
 }
 
-const codes = ({ answer }: { answer?: { topics?: readonly { errorCode: number }[] } }) =>
-  answer?.topics?.map(({ errorCode }) => errorCode);
+const codes = ({ response }: { response?: { topics?: readonly { errorCode: number }[] } }) =>
+  response?.topics?.map(({ errorCode }) => errorCode);
 
 describe('controller', () => {
   it('writes the bootstrap records into an empty log, as Apache Kafka does, and only there', () => {
@@ -201,11 +201,11 @@ describe('controller', () => {
     fixture.autoPublish = false;
     const result = await fixture.createTopic('t');
     const again = await fixture.createTopic('t');
-    assert.equal(result.answer, undefined);
+    assert.equal(result.response, undefined);
     fixture.log.commit();
-    assert.equal(result.answer, undefined);
+    assert.equal(result.response, undefined);
     // Also the refusal rests on what was not committed.
-    assert.equal(again.answer, undefined);
+    assert.equal(again.response, undefined);
     fixture.controller.published(fixture.image.committed.offset);
     assert.deepEqual([codes(result), codes(again)], [[0], [36]]);
     assert.equal(fixture.controller.pendingRequests, 0);
@@ -233,7 +233,7 @@ describe('controller', () => {
     fixture.log.autoCommit = false;
     const result = await fixture.createTopic('t', 50);
     fixture.clock.advance(49);
-    assert.equal(result.answer, undefined);
+    assert.equal(result.response, undefined);
     fixture.clock.advance(1);
     assert.deepEqual(codes(result), [7]);
     fixture.log.commit();
@@ -253,7 +253,7 @@ describe('controller', () => {
       assert.deepEqual(waiting, [{}, {}]);
       fixture.log.autoCommit = true;
       fixture.log.commit();
-      const given = waiting.map(({ answer }) => (answer as { errorCode: number } | undefined)?.errorCode);
+      const given = waiting.map(({ response }) => (response as { errorCode: number } | undefined)?.errorCode);
       assert.deepEqual(given, [0, 0], `after ${timeoutMs} ms`);
     }
   });
@@ -261,12 +261,12 @@ describe('controller', () => {
   it('refuses by the reason why the log did not append', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('first');
-    const answers: unknown[] = [];
+    const responses: unknown[] = [];
     for (const reason of ['not-leader', 'too-large', 'backlogged'] as const) {
       fixture.log.refuse = reason;
-      answers.push(codes(await fixture.createTopic('t')));
+      responses.push(codes(await fixture.createTopic('t')));
     }
-    assert.deepEqual(answers, [[41], [44], [7]]);
+    assert.deepEqual(responses, [[41], [44], [7]]);
   });
 
   it('writes all of a large decision, however much is not committed yet', async () => {
@@ -294,8 +294,8 @@ describe('controller', () => {
     const start = fixture.log.endOffset();
     await fixture.heartbeat(true);
     assert.deepEqual(fixture.since(start), [[recordKey.brokerRegistrationChange, 1, { inControlledShutdown: 1 }]]);
-    const { answer } = await fixture.heartbeat(true);
-    assert.equal((answer as unknown as { shouldShutDown: boolean }).shouldShutDown, true);
+    const { response } = await fixture.heartbeat(true);
+    assert.equal((response as unknown as { shouldShutDown: boolean }).shouldShutDown, true);
     assert.deepEqual(fixture.since(start + 1), [[recordKey.brokerRegistrationChange, 0, { fenced: 1 }]]);
     await fixture.register(1, 9n);
     const back = fixture.log.endOffset();
@@ -307,8 +307,8 @@ describe('controller', () => {
   it('takes who claims the id of a living broker by a listener for a duplicate', async () => {
     const fixture = await new Fixture().started();
     const end = fixture.log.endOffset();
-    const { answer } = await fixture.register(1, -1n, false);
-    assert.equal((answer as unknown as { errorCode: number }).errorCode, errorCode.DUPLICATE_BROKER_REGISTRATION);
+    const { response } = await fixture.register(1, -1n, false);
+    assert.equal((response as unknown as { errorCode: number }).errorCode, errorCode.DUPLICATE_BROKER_REGISTRATION);
     assert.equal(fixture.log.endOffset(), end);
     assert.equal(fixture.image.committed.brokers.get(1)?.fenced, false);
   });
@@ -360,11 +360,11 @@ describe('controller', () => {
     const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }];
     const alter = (resourceName: string) =>
       fixture.send(44, 1, { resources: [{ resourceType: 2, resourceName, configs }], validateOnly: false });
-    const { answer } = (await alter(longest)) as {
-      answer?: { responses: { errorCode: number; errorMessage: string }[] };
+    const { response } = (await alter(longest)) as {
+      response?: { responses: { errorCode: number; errorMessage: string }[] };
     };
-    assert.notEqual(answer!.responses[0]!.errorCode, 0);
-    assert.ok(answer!.responses[0]!.errorMessage.length <= 1003);
+    assert.notEqual(response!.responses[0]!.errorCode, 0);
+    assert.ok(response!.responses[0]!.errorMessage.length <= 1003);
     const row = apiRow(44)!;
     const writer = new Writer();
     const resource = { resourceType: 2, resourceName: longest, configs };
@@ -372,9 +372,9 @@ describe('controller', () => {
     const body = writer.toBytes().slice();
     // No UTF-8: read as U+FFFD, which is three bytes.
     body[100] = 0xff;
-    const answers: (Uint8Array | null)[] = [];
-    fixture.controller.handle(44, 1, body, from, (bytes) => answers.push(bytes));
-    assert.deepEqual(answers, [null]);
+    const responses: (Uint8Array | null)[] = [];
+    fixture.controller.handle(44, 1, body, from, (bytes) => responses.push(bytes));
+    assert.deepEqual(responses, [null]);
     assert.equal(fixture.controller.pendingRequests, 0);
   });
 
@@ -389,10 +389,10 @@ describe('controller', () => {
     const body = Buffer.from(writer.toBytes());
     body.fill(0xff, body.indexOf(placeholder), body.indexOf(placeholder) + placeholder.length);
     await loadCall(44);
-    const answers: (Uint8Array | null)[] = [];
-    fixture.controller.handle(44, 1, body, from, (bytes) => answers.push(bytes));
+    const responses: (Uint8Array | null)[] = [];
+    fixture.controller.handle(44, 1, body, from, (bytes) => responses.push(bytes));
     // Nor can the name be told back.
-    assert.deepEqual(answers, [null]);
+    assert.deepEqual(responses, [null]);
     assert.deepEqual(codes(await fixture.createTopic('next')), [0]);
   });
 
@@ -406,10 +406,10 @@ describe('controller', () => {
     (await row.loadRequest()).encode(writer, { topics: [topic], timeoutMs: 1000, validateOnly: false }, 7);
     await loadCall(19);
     Object.defineProperty(image, 'written', { configurable: true, get: () => ({}) });
-    const answers: (Uint8Array | null)[] = [];
-    fixture.controller.handle(19, 7, writer.toBytes().slice(), from, (bytes) => answers.push(bytes));
+    const responses: (Uint8Array | null)[] = [];
+    fixture.controller.handle(19, 7, writer.toBytes().slice(), from, (bytes) => responses.push(bytes));
     Object.defineProperty(image, 'written', { ...written, configurable: true });
-    assert.deepEqual(answers, [null]);
+    assert.deepEqual(responses, [null]);
     assert.equal(fixture.logger.lines.filter(({ level }) => level === 'error').length, 1);
     assert.deepEqual(codes(await fixture.createTopic('two')), [0]);
   });
@@ -421,23 +421,23 @@ describe('controller', () => {
     const topic = { name: 'one', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
     (await apiRow(19)!.loadRequest()).encode(writer, { topics: [topic], timeoutMs: 1000, validateOnly: false }, 7);
     await loadCall(19);
-    const answers: (Uint8Array | null)[] = [];
-    fixture.controller.handle(19, 7, writer.toBytes().slice(), from, (bytes) => answers.push(bytes));
+    const responses: (Uint8Array | null)[] = [];
+    fixture.controller.handle(19, 7, writer.toBytes().slice(), from, (bytes) => responses.push(bytes));
     append.mock.restore();
-    assert.deepEqual(answers, [null]);
+    assert.deepEqual(responses, [null]);
     assert.equal(fixture.logger.lines.filter(({ level }) => level === 'error').length, 1);
     assert.deepEqual(codes(await fixture.createTopic('one')), [0]);
   });
 
   it('closes on a request that cannot be read, and on an api that is not its own', async () => {
     const fixture = await new Fixture().started();
-    const answers: (Uint8Array | null)[] = [];
+    const responses: (Uint8Array | null)[] = [];
     const end = new Promise<void>((done) => {
-      const note = (body: Uint8Array | null) => answers.push(body) === 2 && done();
+      const note = (body: Uint8Array | null) => responses.push(body) === 2 && done();
       fixture.controller.handle(19, 7, new Uint8Array([255, 1]), from, note);
       fixture.controller.handle(0, 9, new Uint8Array(0), from, note);
     });
     await end;
-    assert.deepEqual(answers, [null, null]);
+    assert.deepEqual(responses, [null, null]);
   });
 });

@@ -34,7 +34,7 @@ const manual = (...assignments: (readonly [number, readonly number[]])[]): Parti
 });
 
 /** As observed of Apache Kafka 4.3.1 with one broker, id 1. */
-const refusals: readonly (readonly [Wanted, number, string])[] = [
+const errors: readonly (readonly [Wanted, number, string])[] = [
   [{ name: '' }, 17, 'Topic name is invalid: the empty string is not allowed'],
   [{ name: '.' }, 17, "Topic name is invalid: '.' is not allowed"],
   [{ name: '..' }, 17, "Topic name is invalid: '..' is not allowed"],
@@ -119,7 +119,7 @@ const refusals: readonly (readonly [Wanted, number, string])[] = [
 ];
 
 describe('CreateTopics', () => {
-  for (const [topic, code, message] of refusals) {
+  for (const [topic, code, message] of errors) {
     it(`refuses with ${code}: ${message.slice(0, 60)}`, () => {
       const fixture = new DecisionFixture();
       fixture.run(createTopics, 7, request([{ name: 'there.is' }]));

@@ -27,7 +27,7 @@ const downgrade =
 const lossy = 'Refusing to perform the requested downgrade because it might delete metadata information.';
 
 /** As observed of Apache Kafka 4.3.1, node 1. */
-const refusals: readonly (readonly [Update, string])[] = [
+const errors: readonly (readonly [Update, string])[] = [
   [
     ['nofeature', 1, 1],
     'Invalid update version 1 for feature nofeature. Local controller 1 does not support this feature.',
@@ -58,7 +58,7 @@ const refusals: readonly (readonly [Update, string])[] = [
 ];
 
 describe('UpdateFeatures', () => {
-  for (const [update, message] of refusals) {
+  for (const [update, message] of errors) {
     it(`refuses ${update.join(' ')}`, () => {
       const { records, response } = new DecisionFixture().run(updateFeatures, 2, request([update]));
       assert.deepEqual(records, []);
@@ -86,9 +86,9 @@ describe('UpdateFeatures', () => {
   });
 
   it('moves the voters of a quorum into the log, where all of them support that', () => {
-    const raise = (kraftVersion: number, refusal: string | null, levels: readonly Update[], validateOnly = false) => {
+    const raise = (kraftVersion: number, error: string | null, levels: readonly Update[], validateOnly = false) => {
       const fixture = new DecisionFixture();
-      const context = { ...fixture.context(2), kraftVersion, kraftUpgradeRefusal: () => refusal };
+      const context = { ...fixture.context(2), kraftVersion, kraftUpgradeError: () => error };
       return updateFeatures(context, { ...request(levels), validateOnly } as Parameters<typeof updateFeatures>[1]);
     };
     const raised = raise(0, null, [['kraft.version', 1, 1]]);

@@ -17,9 +17,9 @@ function missing() {
   world.clock.advance(2000);
   const report = (extension: object, brokerEpoch = world.brokers.get(3)!.epoch) => {
     const request = { ...extension, brokerId: 3, brokerEpoch, currentMetadataOffset: 1000n };
-    const answer = world.send<{ errorCode: number }>(63, 2, { ...request, wantFence: false, wantShutDown: false });
+    const response = world.send<{ errorCode: number }>(63, 2, { ...request, wantFence: false, wantShutDown: false });
     world.clock.advance(100);
-    return [answer.errorCode, world.image.committed.brokers.get(2)!.fenced];
+    return [response.errorCode, world.image.committed.brokers.get(2)!.fenced];
   };
   return { world, field: { silentHosts: [...silent] }, report };
 }

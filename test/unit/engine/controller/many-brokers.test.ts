@@ -442,13 +442,13 @@ describe('a controller of many brokers', () => {
       { ...wanted, newIsrWithEpochs: epochs },
     ];
     const topics = [{ topicId: cluster.image.written.topicByName('t')?.id, partitions }];
-    const answer = cluster.send<{ topics: { partitions: { errorCode: number }[] }[] }>(56, 3, {
+    const response = cluster.send<{ topics: { partitions: { errorCode: number }[] }[] }>(56, 3, {
       brokerId: 11,
       brokerEpoch: cluster.brokers.get(11)?.epoch,
       topics,
     });
     assert.deepEqual(
-      answer.topics[0].partitions.map((one) => one.errorCode),
+      response.topics[0].partitions.map((one) => one.errorCode),
       [0, errorCode.INVALID_UPDATE_VERSION],
     );
     assert.equal(cluster.line('t'), '11 isr 11 elr 12,13 last ');

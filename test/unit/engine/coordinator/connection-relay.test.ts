@@ -17,7 +17,7 @@ function setUp(shards: number) {
     perIpOverrides: new Map(),
     ceiling: 100,
     keptForBrokers: 0,
-    mostWaiting: 0,
+    maxWaiting: 0,
   };
   const counts = Array.from(
     { length: shards },

@@ -17,7 +17,7 @@ function configOf(directories: string, more: Readonly<Record<string, string>> = 
   return parseBrokerConfig(new Map(Object.entries({ ...plainProperties(9092, 9093, directories), ...more })));
 }
 
-function refusalOf(run: () => unknown): string {
+function errorOf(run: () => unknown): string {
   try {
     run();
   } catch (error) {
@@ -37,7 +37,7 @@ function directoryWith(t: TestContext, files: readonly string[]): string {
 
 test('with a configuration file, new directories are refused as Apache Kafka refuses them, and are not made', (t) => {
   const home = tempDirFor(t);
-  const message = refusalOf(() => mayFormat(configOf(`${home}/a,${home}/b`), file));
+  const message = errorOf(() => mayFormat(configOf(`${home}/a,${home}/b`), file));
   assert.match(message, /^No readable meta\.properties files found\. /);
   assert.ok(message.includes(`${home}/a, ${home}/b`), message);
   const command = `bin/kafka-storage.sh format --standalone -t $(bin/kafka-storage.sh random-uuid) -c ${file}`;
@@ -47,7 +47,7 @@ test('with a configuration file, new directories are refused as Apache Kafka ref
 
 test('a relative directory is shown as the absolute path that it means', (t) => {
   const directory = join(tempDirFor(t), 'data');
-  const message = refusalOf(() => mayFormat(configOf(relative(process.cwd(), directory)), file));
+  const message = errorOf(() => mayFormat(configOf(relative(process.cwd(), directory)), file));
   assert.ok(message.includes(`Looked in ${directory}.`), message);
   assert.match(message, /is relative, so it depends on the working directory\./);
 });
@@ -70,7 +70,7 @@ test('a directory that holds files is never formatted by the node itself', (t) =
   for (const files of leftovers) {
     const directory = directoryWith(t, files);
     for (const given of [undefined, file]) {
-      const message = refusalOf(() => mayFormat(configOf(directory, byItself), given));
+      const message = errorOf(() => mayFormat(configOf(directory, byItself), given));
       assert.match(message, /^No readable meta\.properties files found\. /);
       assert.ok(message.includes(`${directory} holds ${files[0]!.split('/')[0]}:`), message);
     }
@@ -91,13 +91,13 @@ test('a directory that Apache Kafka named by its reading of the file is not take
   const home = tempDirFor(t);
   mkdirSync(join(home, 'mÃ¼ller'));
   writeFileSync(join(home, 'mÃ¼ller/meta.properties'), '');
-  const message = refusalOf(() => mayFormat(configOf(join(home, 'müller'), byItself), file));
+  const message = errorOf(() => mayFormat(configOf(join(home, 'müller'), byItself), file));
   assert.ok(message.endsWith(`mv '${home}/mÃ¼ller' '${home}/müller'`), message);
 });
 
 test('a node of several is not formatted by itself, whatever the configuration says', (t) => {
   const voters = { ...byItself, 'controller.quorum.voters': '1@127.0.0.1:9093,2@127.0.0.2:9093' };
-  const message = refusalOf(() => mayFormat(configOf(tempDirFor(t), voters), file));
+  const message = errorOf(() => mayFormat(configOf(tempDirFor(t), voters), file));
   assert.ok(message.endsWith(`bin/kafka-storage.sh format -t CLUSTER_ID -c ${file}`), message);
 });
 
@@ -107,7 +107,7 @@ test('a node of several is never led to a new cluster', (t) => {
     'controller.quorum.voters': '',
     'controller.quorum.bootstrap.servers': '127.0.0.1:9093,host2:9093,host3:9093',
   };
-  const message = refusalOf(() => mayFormat(configOf(tempDirFor(t), several), file));
+  const message = errorOf(() => mayFormat(configOf(tempDirFor(t), several), file));
   assert.doesNotMatch(message, /--standalone|random-uuid/);
   assert.match(message, /kafka-cluster\.sh cluster-id --bootstrap-controller host2:9093 shows its id/);
   assert.ok(message.endsWith(`bin/kafka-storage.sh format --no-initial-controllers -t CLUSTER_ID -c ${file}`), message);

@@ -61,6 +61,6 @@ test('callers never get the certificate of the node, and learn why if no listene
   assert.notEqual((await cluster.tls!()).key, null);
   assert.equal((await callers.tls!()).key, null);
   const refusing = gatewayConnections({ ...task, ofCallers: [] }).callers;
-  const refusal = { status: 403, message: /require client certificates/ };
-  await assert.rejects(connectCaller(refusing, { authorization: null, address: '127.0.0.1' }), refusal);
+  const error = { status: 403, message: /require client certificates/ };
+  await assert.rejects(connectCaller(refusing, { authorization: null, address: '127.0.0.1' }), error);
 });

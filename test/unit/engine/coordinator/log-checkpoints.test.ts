@@ -45,7 +45,7 @@ async function release({ kinds, held }: HoldingDisk): Promise<void> {
 }
 
 /** The logs that a file names; undefined: it cannot be read. */
-async function logsIn(disk: HoldingDisk['disk'], file: string): Promise<string[] | undefined> {
+async function authenticates(disk: HoldingDisk['disk'], file: string): Promise<string[] | undefined> {
   const logs: string[] = [];
   const bytes = await new DiskCalls(disk).readFile(file, 1000);
   return parseOffsetCheckpoint(bytes, (topic, partition) => logs.push(`${topic}-${partition}`)) ? logs : undefined;
@@ -64,7 +64,7 @@ test('what is to be written while a start still looks for the logs waits until i
   await release(holding);
   await Promise.all([finding, writing]);
   assert.equal(metadata.runtime.logStartOffset(0), 7);
-  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.logStartOffset), ['t-0']);
+  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.logStartOffset), ['t-0']);
 });
 
 test('a checkpoint file without a byte, as Apache Kafka leaves the one of its cleaner, is no warning', async () => {
@@ -112,8 +112,8 @@ test('what is deleted between one file and the next leaves no line under the nam
   writer.createTopic({ ...plain, name: 'next', id: otherId }, [partitionState()]);
   await release(holding);
   await writing;
-  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.recoveryPoint), ['gone-0', 'gone-1']);
-  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.highWatermark), []);
+  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.recoveryPoint), ['gone-0', 'gone-1']);
+  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.highWatermark), []);
 });
 
 test('an interval beyond what timers take, or none at all, is not a file a millisecond', (t) => {

@@ -7,7 +7,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 test('names the controllers that a node waits for, once for each change of their answers', () => {
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
-  const answers = new Map<number, boolean | null>([
+  const responses = new Map<number, boolean | null>([
     [1, false],
     [2, null],
   ]);
@@ -20,7 +20,7 @@ test('names the controllers that a node waits for, once for each change of their
       { nodeId: 2, host: 'a', port: 1 },
       { nodeId: -1, host: 'b', port: 2 },
     ],
-    isListening: (_host, port, answered) => answered(answers.get(port)!),
+    isListening: (_host, port, onResponse) => onResponse(responses.get(port)!),
   });
   const said = () => logger.lines.splice(0).map(({ message }) => message);
   watch.start();
@@ -29,7 +29,7 @@ test('names the controllers that a node waits for, once for each change of their
   clock.advance(5000);
   const before = 'no controller leads yet: waiting until most of them run; ';
   assert.deepEqual(said(), [`${before}node 2 at a:1 refuses connections, b:2 does not answer`]);
-  answers.set(1, true);
+  responses.set(1, true);
   clock.advance(5000);
   assert.deepEqual(said(), [`${before}node 2 at a:1 accepts connections, b:2 does not answer`]);
   hasLeader = true;

@@ -95,7 +95,7 @@ test('without a file, --port changes the listener for clients and lets the other
 
 test('what cannot be meant is refused in one sentence', () => {
   const two = 'PLAINTEXT://:1,OTHER://:2,CONTROLLER://:3';
-  const refusals: readonly (readonly [string, RegExp])[] = [
+  const errors: readonly (readonly [string, RegExp])[] = [
     ['--port', /^--port takes a port$/],
     ['--port x', /^--port takes a number from 0 to 65535, not x$/],
     ['--port 65536', /not 65536$/],
@@ -105,5 +105,5 @@ test('what cannot be meant is refused in one sentence', () => {
     ['start start', /^cannot read start: /],
     [`--port 0 --override listeners=${two}`, /listeners has 2: use --override listeners=/],
   ];
-  for (const [line, message] of refusals) assert.throws(() => read(line), { message });
+  for (const [line, message] of errors) assert.throws(() => read(line), { message });
 });

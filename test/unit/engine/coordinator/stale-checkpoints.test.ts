@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { upkeepLimits } from '../../../../engine/base/partition-limits.ts';
+import { maintenanceLimits } from '../../../../engine/base/partition-limits.ts';
 import { StaleCheckpoints } from '../../../../engine/coordinator/stale-checkpoints.ts';
 
 const none = new Map<string, never>();
@@ -43,7 +43,7 @@ test('names of deleted topics are not kept for ever', async () => {
       finish = resolve;
     });
   });
-  const names = Array.from({ length: upkeepLimits.removedTopics }, (_, index) => `t${index}`);
+  const names = Array.from({ length: maintenanceLimits.removedTopics }, (_, index) => `t${index}`);
   assert.ok(stale.mayPublish(gone(...names), never));
   assert.deepEqual(written, []);
   assert.ok(stale.mayPublish(gone('one-more'), never));

@@ -404,9 +404,9 @@ class Run extends MachineRun {
 
 function described(machine: GroupMachine, now: Moment): unknown {
   machine.call({ api: 'consumerDescribe', groupIds: ['g'] }, 0, now);
-  const [answer] = machine.takeEffects().filter(({ kind }) => kind === 'answer');
-  assert.ok(answer?.kind === 'answer');
-  const [group] = answer.reply as GroupReplies['consumerDescribe'];
+  const [response] = machine.takeEffects().filter(({ kind }) => kind === 'answer');
+  assert.ok(response?.kind === 'answer');
+  const [group] = response.reply as GroupReplies['consumerDescribe'];
   return {
     ...group,
     errorMessage: null,

@@ -5,178 +5,182 @@ import { zeroUuid } from '#engine/base/brands.ts';
 import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import type { GroupCall } from '#engine/protocol/group-calls.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
-import { calls, GroupStory } from './group-story.ts';
+import { calls, GroupScenario } from './group-story.ts';
 
-function joining(story: GroupStory, name: string, more: object = {}, metadataBytes = 0): GroupCall {
-  const call = calls.join!(story.client(name), { version: '3' }, name);
+function joining(scenario: GroupScenario, name: string, more: object = {}, metadataBytes = 0): GroupCall {
+  const call = calls.join!(scenario.client(name), { version: '3' }, name);
   assert.ok(call.api === 'joinGroup');
   const protocols = [{ name: 'range', metadata: new Uint8Array(metadataBytes), unknownTaggedFields: [] }];
   return { ...call, request: { ...call.request, protocols, ...more } };
 }
 
 test('a member with too much to say is refused, and so is one more when all say much', () => {
-  const story = new GroupStory();
-  story.call('huge', joining(story, 'huge', {}, groupLimits.memberBytes + 1));
-  assert.match(story.lines.join(), /refused INVALID_REQUEST/);
-  const most = Math.floor(groupLimits.memberBytesPerPartition / (groupLimits.memberBytes - 1000));
-  for (let n = 0; n < most; n++)
-    story.call(`m${n}`, joining(story, `m${n}`, { groupId: `g${n % 3}` }, groupLimits.memberBytes - 1000));
-  assert.doesNotMatch(story.lines.join(), /COORDINATOR_NOT_AVAILABLE/);
-  story.call('last', joining(story, 'last', {}, groupLimits.memberBytes - 1000));
-  assert.match(story.lines.join(), /last join refused COORDINATOR_NOT_AVAILABLE/);
+  const scenario = new GroupScenario();
+  scenario.call('huge', joining(scenario, 'huge', {}, groupLimits.memberBytes + 1));
+  assert.match(scenario.lines.join(), /refused INVALID_REQUEST/);
+  const max = Math.floor(groupLimits.memberBytesPerPartition / (groupLimits.memberBytes - 1000));
+  for (let n = 0; n < max; n++)
+    scenario.call(`m${n}`, joining(scenario, `m${n}`, { groupId: `g${n % 3}` }, groupLimits.memberBytes - 1000));
+  assert.doesNotMatch(scenario.lines.join(), /COORDINATOR_NOT_AVAILABLE/);
+  scenario.call('last', joining(scenario, 'last', {}, groupLimits.memberBytes - 1000));
+  assert.match(scenario.lines.join(), /last join refused COORDINATOR_NOT_AVAILABLE/);
   // Who was put out makes room.
-  story.advance(1_000_000);
-  story.call('late', joining(story, 'late', {}, groupLimits.memberBytes - 1000));
-  assert.doesNotMatch(story.lines.join(), /late join refused/);
+  scenario.advance(1_000_000);
+  scenario.call('late', joining(scenario, 'late', {}, groupLimits.memberBytes - 1000));
+  assert.doesNotMatch(scenario.lines.join(), /late join refused/);
 });
 
 test('who is a member joins again, however much all others say', () => {
-  const story = new GroupStory();
-  story.config = { ...story.config, initialRebalanceDelayMs: 0 };
+  const scenario = new GroupScenario();
+  scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const bytes = groupLimits.memberBytes - 1000;
-  const most = Math.floor(groupLimits.memberBytesPerPartition / bytes);
-  story.client('m1').instanceId = 'i';
-  for (let n = 0; n < most; n++) story.call(`m${n}`, joining(story, `m${n}`, { groupId: `g${n}` }, bytes));
-  story.advance(0);
-  story.call('late', joining(story, 'late', {}, bytes));
-  assert.match(story.lines.at(-1)!, /late join refused COORDINATOR_NOT_AVAILABLE/);
-  story.call('m0', joining(story, 'm0', { groupId: 'g0' }, bytes + 1));
-  assert.match(story.lines.at(-1)!, /m0 joined as .* generation 2/);
+  const max = Math.floor(groupLimits.memberBytesPerPartition / bytes);
+  scenario.client('m1').instanceId = 'i';
+  for (let n = 0; n < max; n++) scenario.call(`m${n}`, joining(scenario, `m${n}`, { groupId: `g${n}` }, bytes));
+  scenario.advance(0);
+  scenario.call('late', joining(scenario, 'late', {}, bytes));
+  assert.match(scenario.lines.at(-1)!, /late join refused COORDINATOR_NOT_AVAILABLE/);
+  scenario.call('m0', joining(scenario, 'm0', { groupId: 'g0' }, bytes + 1));
+  assert.match(scenario.lines.at(-1)!, /m0 joined as .* generation 2/);
   // An instance that starts anew does not know its id.
-  story.client('m1').memberId = '';
-  story.call('m1', joining(story, 'm1', { groupId: 'g1' }, bytes));
-  assert.match(story.lines.at(-1)!, /m1 joined as .* generation 2/);
+  scenario.client('m1').memberId = '';
+  scenario.call('m1', joining(scenario, 'm1', { groupId: 'g1' }, bytes));
+  assert.match(scenario.lines.at(-1)!, /m1 joined as .* generation 2/);
 });
 
 test('what a member says counts for the memory that it takes, also where it says nothing many times', () => {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   const metadata = new Uint8Array(0);
   const protocols = Array.from({ length: 100_000 }, (_, n) => ({ name: String(n), metadata, unknownTaggedFields: [] }));
-  story.call('a', joining(story, 'a', { protocols }));
-  assert.match(story.lines.at(-1)!, /a join refused INVALID_REQUEST/);
+  scenario.call('a', joining(scenario, 'a', { protocols }));
+  assert.match(scenario.lines.at(-1)!, /a join refused INVALID_REQUEST/);
 });
 
 test('ids that are given out and groups that are made have an end', () => {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   const joinByNew = (name: string, groupId: string): void => {
-    const call = joining(story, name, { groupId });
+    const call = joining(scenario, name, { groupId });
     assert.ok(call.api === 'joinGroup');
-    story.call(name, { ...call, caller: { ...call.caller, version: 9 } });
-    story.client(name).memberId = '';
+    scenario.call(name, { ...call, caller: { ...call.caller, version: 9 } });
+    scenario.client(name).memberId = '';
   };
   for (let n = 0; n < groupLimits.pendingJoins; n++) joinByNew('a', 'g');
   joinByNew('b', 'g');
-  assert.match(story.lines.at(-1)!, /b join refused GROUP_MAX_SIZE_REACHED/);
-  for (let n = story.machine.groups.size; n < groupLimits.groupsPerPartition; n++) joinByNew('c', `made-${n}`);
-  assert.equal(story.machine.groups.size, groupLimits.groupsPerPartition);
+  assert.match(scenario.lines.at(-1)!, /b join refused GROUP_MAX_SIZE_REACHED/);
+  for (let n = scenario.machine.groups.size; n < groupLimits.groupsPerPartition; n++) joinByNew('c', `made-${n}`);
+  assert.equal(scenario.machine.groups.size, groupLimits.groupsPerPartition);
   joinByNew('d', 'one more');
-  assert.match(story.lines.at(-1)!, /d join refused COORDINATOR_NOT_AVAILABLE/);
+  assert.match(scenario.lines.at(-1)!, /d join refused COORDINATOR_NOT_AVAILABLE/);
   // They are left over when nobody joined with an id, and nobody committed: so they go.
-  story.config = { ...story.config, maxSessionTimeoutMs: 20_000 };
-  story.advance(200_000);
-  assert.equal(story.machine.groups.size, 0);
+  scenario.config = { ...scenario.config, maxSessionTimeoutMs: 20_000 };
+  scenario.advance(200_000);
+  assert.equal(scenario.machine.groups.size, 0);
 });
 
 test('what leaders assign counts too: beyond the limit it is refused, and the group has another rebalance', () => {
-  const story = new GroupStory();
-  story.config = { ...story.config, initialRebalanceDelayMs: 0 };
+  const scenario = new GroupScenario();
+  scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const assignment = new Uint8Array(1_000_000);
   const count = Math.ceil(groupLimits.memberBytesPerPartition / assignment.length);
   const names = Array.from({ length: count }, (_, n) => `m${n}`);
-  for (const [n, name] of names.entries()) story.call(name, joining(story, name, { groupId: `g${n}` }));
-  story.advance(0);
+  for (const [n, name] of names.entries()) scenario.call(name, joining(scenario, name, { groupId: `g${n}` }));
+  scenario.advance(0);
   const sync = (name: string, n: number): void => {
-    const { memberId } = story.client(name);
-    const call = calls.sync!(story.client(name), { group: `g${n}` }, name);
+    const { memberId } = scenario.client(name);
+    const call = calls.sync!(scenario.client(name), { group: `g${n}` }, name);
     assert.ok(call.api === 'syncGroup');
     const assignments = [{ memberId, assignment, unknownTaggedFields: [] }];
-    story.call(name, { ...call, request: { ...call.request, assignments } });
+    scenario.call(name, { ...call, request: { ...call.request, assignments } });
   };
   for (const [n, name] of names.entries()) {
     // What a group has counts once, also while there is another generation.
     if (n === count - 1) {
-      story.call('m0', joining(story, 'm0', { groupId: 'g0' }));
+      scenario.call('m0', joining(scenario, 'm0', { groupId: 'g0' }));
       sync('m0', 0);
     }
     sync(name, n);
   }
-  const refused = story.lines.filter((line) => line.includes('refused')).map((line) => line.trim());
+  const refused = scenario.lines.filter((line) => line.includes('refused')).map((line) => line.trim());
   assert.deepEqual(refused, [`0 ${names.at(-1)} sync refused COORDINATOR_NOT_AVAILABLE`]);
-  assert.equal(story.machine.groups.get(`g${count - 1}`)?.state, 'PreparingRebalance');
-  story.advance(1_000_000);
-  assert.equal(story.machine.usage.bytes, 0);
+  assert.equal(scenario.machine.groups.get(`g${count - 1}`)?.state, 'PreparingRebalance');
+  scenario.advance(1_000_000);
+  assert.equal(scenario.machine.usage.bytes, 0);
 });
 
 test('long ids that are given out count as what members say does', () => {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   const clientId = 'c'.repeat(32_000);
   for (const version of [3, 9]) {
-    const before = story.machine.usage.bytes;
-    const call = joining(story, `m${version}`, { groupId: `g${version}` });
+    const before = scenario.machine.usage.bytes;
+    const call = joining(scenario, `m${version}`, { groupId: `g${version}` });
     assert.ok(call.api === 'joinGroup');
-    story.call(`m${version}`, { ...call, caller: { ...call.caller, clientId, version } });
-    assert.ok(story.machine.usage.bytes >= before + clientId.length);
+    scenario.call(`m${version}`, { ...call, caller: { ...call.caller, clientId, version } });
+    assert.ok(scenario.machine.usage.bytes >= before + clientId.length);
   }
-  story.advance(1_000_000);
-  assert.equal(story.machine.usage.bytes, 0);
+  scenario.advance(1_000_000);
+  assert.equal(scenario.machine.usage.bytes, 0);
 });
 
 test('many groups are listed by many states in time by the number of both', async () => {
   await assertProportional(1000, (count) => {
-    const story = new GroupStory();
+    const scenario = new GroupScenario();
     for (let n = 0; n < count; n++) {
       const value = { protocolType: '', generation: 0, protocol: null, leader: null, members: [] };
-      story.machine.replay({ kind: 'group', groupId: `g${n}`, value }, n, null);
+      scenario.machine.replay({ kind: 'group', groupId: `g${n}`, value }, n, null);
     }
     const statesFilter = Array.from({ length: count }, (_, n) => `no state ${n}`);
-    story.machine.call({ api: 'listGroups', statesFilter, typesFilter: statesFilter }, 1, story.now);
-    story.machine.call({ api: 'listGroups', statesFilter: ['EMPTY', ...statesFilter], typesFilter: [] }, 2, story.now);
-    const [none, all] = story.machine.takeEffects().map((effect) => (effect.kind === 'answer' ? effect.reply : []));
+    scenario.machine.call({ api: 'listGroups', statesFilter, typesFilter: statesFilter }, 1, scenario.now);
+    scenario.machine.call(
+      { api: 'listGroups', statesFilter: ['EMPTY', ...statesFilter], typesFilter: [] },
+      2,
+      scenario.now,
+    );
+    const [none, all] = scenario.machine.takeEffects().map((effect) => (effect.kind === 'answer' ? effect.reply : []));
     assert.deepEqual([(none as object[]).length, (all as object[]).length], [0, count]);
   });
 });
 
 const value = { offset: 1n, leaderEpoch: -1, metadata: '', commitTimestampMs: 0, expireTimestampMs: -1 };
 
-function replayOffset({ machine }: GroupStory, groupId: string, topic: string, partition: number): void {
+function replayOffset({ machine }: GroupScenario, groupId: string, topic: string, partition: number): void {
   machine.replay({ kind: 'offset', groupId, topic, partition, value: { ...value, topicId: zeroUuid } }, 1, null);
 }
 
-function tombstonesOf({ machine }: GroupStory): number {
+function tombstonesOf({ machine }: GroupScenario): number {
   return machine.takeEffects().flatMap((effect) => (effect.kind === 'append' ? effect.records : [])).length;
 }
 
 test('offsets expire some at a time, and others have their turn in between', () => {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   for (let group = 0; group < 100; group++) {
-    for (let partition = 0; partition < 1000; partition++) replayOffset(story, `g${group}`, 't', partition);
+    for (let partition = 0; partition < 1000; partition++) replayOffset(scenario, `g${group}`, 't', partition);
   }
-  story.machine.advance({ monotonicMs: story.machine.nextDeadlineMs, wallMs: 1e12 });
-  const count = tombstonesOf(story);
+  scenario.machine.advance({ monotonicMs: scenario.machine.nextDeadlineMs, wallMs: 1e12 });
+  const count = tombstonesOf(scenario);
   assert.ok(count > 0 && count <= groupLimits.offsetsPerExpiry + 1000, `${count} at once`);
 });
 
 test('topics that are deleted one by one take their offsets with them in time by their number', async () => {
   await assertProportional(1000, (count) => {
-    const story = new GroupStory();
-    for (let topic = 0; topic < count; topic++) replayOffset(story, 'g', `t${topic}`, 0);
+    const scenario = new GroupScenario();
+    for (let topic = 0; topic < count; topic++) replayOffset(scenario, 'g', `t${topic}`, 0);
     for (let topic = 0; topic < count; topic++)
-      story.machine.topicsDeleted([{ name: `t${topic}`, id: zeroUuid }], story.now);
-    assert.equal(tombstonesOf(story), count);
+      scenario.machine.topicsDeleted([{ name: `t${topic}`, id: zeroUuid }], scenario.now);
+    assert.equal(tombstonesOf(scenario), count);
   });
 });
 
 test('a member that a record names twice is one, and the group goes on', () => {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   const noBytes = new Uint8Array(0);
   const member = { memberId: 'm', clientId: 'c', clientHost: '/h', sessionTimeout: 10_000, subscription: noBytes };
   const members = [member, member].map((one) => ({ ...one, rebalanceTimeout: 10_000, assignment: noBytes }));
   const value = { protocolType: 'consumer', generation: 1, protocol: 'range', leader: 'm', members };
-  story.log.push({ kind: 'group', groupId: 'g', value });
-  story.restart();
-  story.call('a', joining(story, 'a'));
-  story.advance(10_000);
-  assert.match(story.lines.join(), /a joined as a-1 generation 2 range leads/);
-  story.advance(1_000_000);
-  assert.equal(story.machine.usage.bytes, 0);
+  scenario.log.push({ kind: 'group', groupId: 'g', value });
+  scenario.restart();
+  scenario.call('a', joining(scenario, 'a'));
+  scenario.advance(10_000);
+  assert.match(scenario.lines.join(), /a joined as a-1 generation 2 range leads/);
+  scenario.advance(1_000_000);
+  assert.equal(scenario.machine.usage.bytes, 0);
 });

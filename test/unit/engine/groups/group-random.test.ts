@@ -38,7 +38,7 @@ class Run extends MachineRun {
   readonly owners = new Map<number, (typeof this.clients)[number]>();
   machine: GroupMachine;
   private waiters = 0;
-  private readonly answered = new Set<number>();
+  private readonly responded = new Set<number>();
 
   constructor(seed: number) {
     super();
@@ -84,7 +84,7 @@ class Run extends MachineRun {
       while (this.held.length > 0) this.decide();
       this.advance(1000);
     }
-    for (const waiter of this.asked.keys()) assert.ok(this.answered.has(waiter), `nobody answered ${waiter}`);
+    for (const waiter of this.asked.keys()) assert.ok(this.responded.has(waiter), `nobody answered ${waiter}`);
   }
 
   private act() {
@@ -188,7 +188,7 @@ class Run extends MachineRun {
     const known = this.machine;
     known.tailCommitted(this.now);
     const undecided = new Set(this.held.flatMap(({ records }) => records.map(({ groupId }) => groupId)));
-    for (const waiter of this.asked.keys()) if (!this.answered.has(waiter)) this.asked.delete(waiter);
+    for (const waiter of this.asked.keys()) if (!this.responded.has(waiter)) this.asked.delete(waiter);
     this.held.length = 0;
     this.machine = this.start();
     for (const id of ['g0', 'g1']) {
@@ -221,8 +221,8 @@ class Run extends MachineRun {
       if (effect.kind === 'send') continue;
       if (effect.kind === 'append') this.held.push({ ...effect, atMs: this.nowMs });
       else {
-        assert.ok(!this.answered.has(effect.waiter), 'answered twice');
-        this.answered.add(effect.waiter);
+        assert.ok(!this.responded.has(effect.waiter), 'answered twice');
+        this.responded.add(effect.waiter);
         this.learn(effect.waiter, effect.reply);
       }
     }

@@ -9,7 +9,7 @@ import { zeroUuid } from '#engine/base/brands.ts';
 import type { GroupConfig } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { heartbeatCall } from './consumer-words.ts';
-import { calls, GroupStory, identity, type Words } from './group-story.ts';
+import { calls, GroupScenario, identity, type Words } from './group-story.ts';
 
 const folder = new URL('./scripts/', import.meta.url);
 const noTags = { unknownTaggedFields: [] };
@@ -24,47 +24,47 @@ function partitionOf(text: string): { topic: string; partition: number; offset: 
   return { topic: topic!, partition: Number(partition), offset: BigInt(offset ?? 0) };
 }
 
-function commit(story: GroupStory, name: string, parts: readonly string[]): void {
+function commit(scenario: GroupScenario, name: string, parts: readonly string[]): void {
   const [offset, ...more] = parts;
   const words = wordsOf(more);
   const { topic, partition, offset: committedOffset } = partitionOf(offset!);
-  const { generationId, ...member } = identity(story.client(name), words);
+  const { generationId, ...member } = identity(scenario.client(name), words);
   const committed = { partitionIndex: partition, committedOffset, committedLeaderEpoch: -1 };
   const partitions = [{ ...committed, committedMetadata: words.metadata ?? null, ...noTags }];
-  const topicId = story.topics.find(topic)?.topicId ?? zeroUuid;
+  const topicId = scenario.topics.find(topic)?.topicId ?? zeroUuid;
   const topics = [{ name: topic, topicId, partitions, ...noTags }];
   const retentionTimeMs = BigInt(words.keep ?? -1);
   const request = { ...member, generationIdOrMemberEpoch: generationId, retentionTimeMs, topics, ...noTags };
-  story.call(name, { api: 'offsetCommit', request, version: Number(words.version ?? 9) });
+  scenario.call(name, { api: 'offsetCommit', request, version: Number(words.version ?? 9) });
 }
 
-function fetch(story: GroupStory, groupId: string, parts: readonly string[], requireStable = false): void {
+function fetch(scenario: GroupScenario, groupId: string, parts: readonly string[], requireStable = false): void {
   const topics = parts.map((part) => {
     const { topic, partition } = partitionOf(part);
     return { name: topic, topicId: 'AAAAAAAAAAAAAAAAAAAAAA', partitionIndexes: [partition], ...noTags };
   });
   const request = { groupId, memberId: null, memberEpoch: -1, topics: parts.length === 0 ? null : topics, ...noTags };
-  story.call('admin', { api: 'offsetFetch', requests: [request], requireStable, repeatedBytes: 0 });
+  scenario.call('admin', { api: 'offsetFetch', requests: [request], requireStable, repeatedBytes: 0 });
 }
 
-function deleteOffsets(story: GroupStory, groupId: string, parts: readonly string[]): void {
+function deleteOffsets(scenario: GroupScenario, groupId: string, parts: readonly string[]): void {
   const topics = parts.map((part) => {
     const { topic, partition } = partitionOf(part);
     return { name: topic, partitions: [{ partitionIndex: partition, ...noTags }], ...noTags };
   });
-  story.call('admin', { api: 'offsetDelete', request: { groupId, topics, ...noTags } });
+  scenario.call('admin', { api: 'offsetDelete', request: { groupId, topics, ...noTags } });
 }
 
-function list(story: GroupStory, { states, types }: Words): void {
+function list(scenario: GroupScenario, { states, types }: Words): void {
   const filter = (given: string | undefined): string[] => (given === undefined ? [] : given.split(','));
-  story.call('admin', { api: 'listGroups', statesFilter: filter(states), typesFilter: filter(types) });
+  scenario.call('admin', { api: 'listGroups', statesFilter: filter(states), typesFilter: filter(types) });
 }
 
 /** What metrics are told, but for what is 0. */
-function counts(story: GroupStory): void {
-  const { usage, offsets } = story.machine;
-  const told = Object.entries({ ...usage.groups, offsets: offsets.size, ...story.counted });
-  story.say(
+function counts(scenario: GroupScenario): void {
+  const { usage, offsets } = scenario.machine;
+  const told = Object.entries({ ...usage.groups, offsets: offsets.size, ...scenario.counted });
+  scenario.say(
     told
       .filter(([, count]) => count !== 0)
       .map(([name, count]) => `${name}=${count}`)
@@ -72,74 +72,74 @@ function counts(story: GroupStory): void {
   );
 }
 
-function run(story: GroupStory, command: string) {
+function run(scenario: GroupScenario, command: string) {
   const [name, ...words] = command.split(' ');
   const [first, ...rest] = words;
   switch (name) {
     case 'set':
-      story.config = { ...story.config, ...numbers(words) };
+      scenario.config = { ...scenario.config, ...numbers(words) };
       return;
     case 'advance':
-      return story.advance(Number(first));
+      return scenario.advance(Number(first));
     case 'set-clock-back':
-      story.wallStartMs -= Number(first);
+      scenario.wallStartMs -= Number(first);
       return;
     case 'hold':
-      story.holds = true;
+      scenario.holds = true;
       return;
     case 'release':
-      return story.release(first === undefined ? 0 : errorCode[first as keyof typeof errorCode]);
+      return scenario.release(first === undefined ? 0 : errorCode[first as keyof typeof errorCode]);
     case 'refuse':
-      return story.refuse(errorCode[first as keyof typeof errorCode]);
+      return scenario.refuse(errorCode[first as keyof typeof errorCode]);
     case 'restart':
-      return story.restart();
+      return scenario.restart();
     case 'take-over':
-      return story.takeOver();
+      return scenario.takeOver();
     case 'commit-tail':
-      return story.commitTail();
+      return scenario.commitTail();
     case 'unload':
-      return story.unload();
+      return scenario.unload();
     case 'forget-topic':
-      story.machine.topicsDeleted(
+      scenario.machine.topicsDeleted(
         words.map((name) => ({ name, id: zeroUuid })),
-        story.now,
+        scenario.now,
       );
-      return story.settle();
+      return scenario.settle();
     case 'commit':
-      return commit(story, first!, rest);
+      return commit(scenario, first!, rest);
     case 'fetch':
-      return fetch(story, first!, rest);
+      return fetch(scenario, first!, rest);
     case 'fetch-stable':
-      return fetch(story, first!, rest, true);
+      return fetch(scenario, first!, rest, true);
     case 'delete-offsets':
-      return deleteOffsets(story, first!, rest);
+      return deleteOffsets(scenario, first!, rest);
     case 'counts':
-      return counts(story);
+      return counts(scenario);
     case 'timers':
-      return story.say(`timers that are set: ${story.machine.deadlines.size}`);
+      return scenario.say(`timers that are set: ${scenario.machine.deadlines.size}`);
     case 'set-consumer':
-      story.consumerConfig = { ...story.consumerConfig, ...numbersOrTexts(words) };
+      scenario.consumerConfig = { ...scenario.consumerConfig, ...numbersOrTexts(words) };
       return;
     case 'assigned':
-      return story.assigned(first !== 'failed');
+      return scenario.assigned(first !== 'failed');
     case 'topic':
-      return story.topics.set(first!, Number(rest[0]));
+      return scenario.topics.set(first!, Number(rest[0]));
     case 'no-topic':
-      return story.topics.delete(first!);
+      return scenario.topics.delete(first!);
     case 'consume':
-      return story.call(first!, heartbeatCall(first!, story.epochs.get(first!) ?? 0, wordsOf(rest)));
+      return scenario.call(first!, heartbeatCall(first!, scenario.epochs.get(first!) ?? 0, wordsOf(rest)));
     case 'describe-consumers':
-      return story.call('admin', { api: 'consumerDescribe', groupIds: words });
+      return scenario.call('admin', { api: 'consumerDescribe', groupIds: words });
     case 'describe':
-      return story.call('admin', { api: 'describeGroups', groupIds: words });
+      return scenario.call('admin', { api: 'describeGroups', groupIds: words });
     case 'list':
-      return list(story, wordsOf(words));
+      return list(scenario, wordsOf(words));
     case 'delete':
-      return story.call('admin', { api: 'deleteGroups', groupIds: words });
+      return scenario.call('admin', { api: 'deleteGroups', groupIds: words });
     default: {
       const call = calls[name!];
       assert(call !== undefined, `unknown command ${name}`);
-      story.call(first!, call(story.client(first!), wordsOf(rest), first!));
+      scenario.call(first!, call(scenario.client(first!), wordsOf(rest), first!));
     }
   }
 }
@@ -155,14 +155,14 @@ function numbersOrTexts(words: readonly string[]): object {
 }
 
 function replay(script: string): string {
-  const story = new GroupStory();
+  const scenario = new GroupScenario();
   const out: string[] = [];
   for (const line of script.split('\n')) {
     if (line.startsWith('  ')) continue;
     out.push(line);
     if (line === '' || line.startsWith('#')) continue;
-    run(story, line);
-    out.push(...story.lines.splice(0).map((each) => `  ${each}`));
+    run(scenario, line);
+    out.push(...scenario.lines.splice(0).map((each) => `  ${each}`));
   }
   return out.join('\n');
 }

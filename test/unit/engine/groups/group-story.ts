@@ -34,7 +34,7 @@ interface Asked {
   readonly call: GroupCall;
 }
 
-export class GroupStory extends MachineRun {
+export class GroupScenario extends MachineRun {
   readonly lines: string[] = [];
   readonly clients = new Map<string, Client>();
   readonly counted: Partial<Record<GroupEvent, number>> = {};
@@ -119,7 +119,7 @@ export class GroupStory extends MachineRun {
   settle(): void {
     for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
       for (const effect of effects) {
-        if (effect.kind === 'answer') this.answered(effect.waiter, effect.reply);
+        if (effect.kind === 'answer') this.onResponse(effect.waiter, effect.reply);
         else if (effect.kind === 'send') this.sent(effect.message);
         else if (this.holds) {
           this.say(`log holds back ${effect.records.map(recordText).join(', ')}`);
@@ -155,7 +155,7 @@ export class GroupStory extends MachineRun {
   }
 
   private newMachine(committed?: number): GroupMachine {
-    const options: Parameters<GroupStory['load']>[0] = {
+    const options: Parameters<GroupScenario['load']>[0] = {
       config: () => this.config,
       newMemberId: () => `m${++this.ids}`,
       consumerConfig: () => this.consumerConfig,
@@ -178,7 +178,7 @@ export class GroupStory extends MachineRun {
     }
   }
 
-  private answered(waiter: number, reply: GroupReply): void {
+  private onResponse(waiter: number, reply: GroupReply): void {
     const { who, call } = this.asked[waiter]!;
     const text = replyText(call, reply);
     this.say(`${who} ${text}`);
@@ -278,23 +278,23 @@ function replyText(call: GroupCall, reply: GroupReply): string {
 }
 
 function toldText(api: GroupCall['api'], told: Told): string {
-  const refusal = told.errorCode ? `refused ${nameOf(told.errorCode)}` : null;
+  const error = told.errorCode ? `refused ${nameOf(told.errorCode)}` : null;
   const topicCodes = (): string => told.topics.map(({ name, partitions }) => `${name} ${codes(partitions)}`).join(' ');
   switch (api) {
     case 'joinGroup':
-      return refusal === null ? joinedText(told) : `join ${refusal}${told.memberId ? ` id ${told.memberId}` : ''}`;
+      return error === null ? joinedText(told) : `join ${error}${told.memberId ? ` id ${told.memberId}` : ''}`;
     case 'syncGroup':
-      return refusal === null ? `assigned '${text(told.assignment)}'` : `sync ${refusal}`;
+      return error === null ? `assigned '${text(told.assignment)}'` : `sync ${error}`;
     case 'leaveGroup':
-      return refusal === null ? `left ${codes(told.members)}` : `leave ${refusal}`;
+      return error === null ? `left ${codes(told.members)}` : `leave ${error}`;
     case 'offsetCommit':
       return `commit ${topicCodes()}`;
     case 'offsetDelete':
-      return refusal ?? `deleted ${topicCodes()}`;
+      return error ?? `deleted ${topicCodes()}`;
     case 'consumerHeartbeat':
-      return refusal ?? heartbeatText(told as unknown as ConsumerGroupHeartbeatResponse);
+      return error ?? heartbeatText(told as unknown as ConsumerGroupHeartbeatResponse);
     default:
-      return `${api} ${refusal ?? 'ok'}`;
+      return `${api} ${error ?? 'ok'}`;
   }
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { issuedAtMs, memberUuid } from '#engine/groups/member-uuids.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { calls, GroupStory } from './group-story.ts';
+import { calls, GroupScenario } from './group-story.ts';
 
 const random = new SeededRandom(1);
 
@@ -14,28 +14,28 @@ test('the id of a static member tells its time, and no other id does', () => {
   assert.equal(issuedAtMs(`a-${memberUuid(random)}`, 'a'), null);
 });
 
-class StoryWithUuids extends GroupStory {
-  protected override load(options: Parameters<GroupStory['load']>[0], committed?: number) {
+class ScenarioWithUuids extends GroupScenario {
+  protected override load(options: Parameters<GroupScenario['load']>[0], committed?: number) {
     return super.load({ ...options, newUuid: (timeMs) => memberUuid(random, timeMs) }, committed);
   }
 }
 
 test('the later process of an instance fences the earlier one, also when the clock is set back between them', () => {
-  const story = new StoryWithUuids();
-  story.config = { ...story.config, initialRebalanceDelayMs: 0 };
+  const scenario = new ScenarioWithUuids();
+  scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const send = (api: string, name: string): string => {
-    story.call(name, calls[api]!(story.client(name), { instance: 'i' }, name));
-    story.advance(0);
-    return story.lines.at(-1)!;
+    scenario.call(name, calls[api]!(scenario.client(name), { instance: 'i' }, name));
+    scenario.advance(0);
+    return scenario.lines.at(-1)!;
   };
   send('join', 'first');
   send('sync', 'first');
-  story.wallStartMs -= 3_600_000;
-  story.restart();
+  scenario.wallStartMs -= 3_600_000;
+  scenario.restart();
   send('join', 'second');
   assert.match(send('beat', 'first'), /refused FENCED_INSTANCE_ID$/);
   send('join', 'second');
   send('join', 'unrecorded');
-  story.restart();
+  scenario.restart();
   assert.match(send('beat', 'unrecorded'), /refused UNKNOWN_MEMBER_ID$/);
 });

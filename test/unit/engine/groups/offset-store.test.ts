@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { OffsetRecord, RecordedOffset } from '#engine/groups/group-records.ts';
 import { OffsetStore } from '#engine/groups/offset-store.ts';
-import { GroupStory } from './group-story.ts';
+import { GroupScenario } from './group-story.ts';
 
 function committed(offset: bigint): RecordedOffset {
   return {
@@ -54,22 +54,22 @@ test('a tombstone takes what a transaction would commit with it', () => {
 
 test('offsets that only an open transaction would commit can be deleted, with their topic and with their group too', () => {
   const noTags = { unknownTaggedFields: [] };
-  const deleteOffsets = (story: GroupStory): void => {
+  const deleteOffsets = (scenario: GroupScenario): void => {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, ...noTags }], ...noTags }];
-    story.call('admin', { api: 'offsetDelete', request: { groupId: 'g', topics, ...noTags } });
+    scenario.call('admin', { api: 'offsetDelete', request: { groupId: 'g', topics, ...noTags } });
   };
-  const ways: ((story: GroupStory) => void)[] = [
+  const ways: ((scenario: GroupScenario) => void)[] = [
     deleteOffsets,
-    (story) => story.machine.topicsDeleted([{ name: 't', id: zeroUuid }], story.now),
-    (story) => story.call('admin', { api: 'deleteGroups', groupIds: ['g'] }),
+    (scenario) => scenario.machine.topicsDeleted([{ name: 't', id: zeroUuid }], scenario.now),
+    (scenario) => scenario.call('admin', { api: 'deleteGroups', groupIds: ['g'] }),
   ];
   for (const remove of ways) {
-    const story = new GroupStory();
-    story.machine.replay(record(0, 2n), 1, 7n);
-    assert.equal(story.machine.offsets.isUnstable('g', 't', 0), true);
-    remove(story);
-    story.settle();
-    assert.equal(story.machine.offsets.isUnstable('g', 't', 0), false);
+    const scenario = new GroupScenario();
+    scenario.machine.replay(record(0, 2n), 1, 7n);
+    assert.equal(scenario.machine.offsets.isUnstable('g', 't', 0), true);
+    remove(scenario);
+    scenario.settle();
+    assert.equal(scenario.machine.offsets.isUnstable('g', 't', 0), false);
   }
 });
 

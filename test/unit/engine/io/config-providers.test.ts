@@ -32,7 +32,7 @@ test('values come from the environment, a file and a directory, and are not fill
 
 test('a variable without a value is refused, with the key and the reason', (t) => {
   const { home, settings, fill } = setUp(t);
-  const refusals: readonly (readonly [string, RegExp])[] = [
+  const errors: readonly (readonly [string, RegExp])[] = [
     ['env:MILL_NONE', /^value gets no value from the provider env: the environment has no MILL_NONE$/],
     ['env:PATH', /PATH does not match allowlist\.pattern/],
     ['env:a:MILL_ID', /has no path/],
@@ -48,7 +48,7 @@ test('a variable without a value is refused, with the key and the reason', (t) =
     [`dir:${home}/open:`, /has no file/],
     [`dir:${home}/open:..`, /is not a file/],
   ];
-  for (const [variable, message] of refusals) {
+  for (const [variable, message] of errors) {
     assert.throws(() => fill(`\${${variable}}`), { name: 'ConfigError', message }, variable);
   }
   settings.set('config.providers.env.class', 'org.example.Vault');

@@ -19,14 +19,14 @@ test('a log that is retired during a write that flush.messages wants flushed ans
   const first = appendTo(log);
   held.shift()!();
   await first;
-  const answers: Parameters<Finished>[0][] = [];
+  const responses: Parameters<Finished>[0][] = [];
   stage(log);
-  log.submit((error) => answers.push(error));
+  log.submit((error) => responses.push(error));
   const retired = promised<string | null>((done) => log.retire('0'.repeat(32), done));
   held.shift()!();
   assert.equal(await retired, `topic-0.${'0'.repeat(32)}-delete`);
   assert.deepEqual(
-    answers.map((error) => error?.message),
+    responses.map((error) => error?.message),
     ['the log topic-0 is closed'],
   );
   assert.ok(disk.isOnline());
@@ -42,8 +42,8 @@ for (const failing of ['write', 'sync'] as const) {
     held.shift()!();
     await earlier;
     if (failing === 'sync') log.flush(() => {});
-    const answers: string[] = [];
-    const submit = (name: string) => log.submit((error) => answers.push(`${name}: ${error?.name}`));
+    const responses: string[] = [];
+    const submit = (name: string) => log.submit((error) => responses.push(`${name}: ${error?.name}`));
     stage(log);
     submit('in flight');
     stage(log);
@@ -53,7 +53,7 @@ for (const failing of ['write', 'sync'] as const) {
     while (log.failure === null) held.shift()!();
     submit('staged');
     while (held.length > 0) held.shift()!();
-    assert.deepEqual(answers.sort(), ['gathered: DiskError', 'in flight: DiskError', 'staged: DiskError']);
+    assert.deepEqual(responses.sort(), ['gathered: DiskError', 'in flight: DiskError', 'staged: DiskError']);
   });
 }
 
@@ -62,15 +62,15 @@ test('what is sent again while flush.messages has it flushed is answered with it
     const fault = ({ kind }: DiskOperation) => (kind === 'sync' && code !== null ? { code } : null);
     const { disk, held } = holdingDisk(['sync'], { fault });
     const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
-    const answers: (string | undefined)[] = [];
+    const responses: (string | undefined)[] = [];
     stage(log);
-    log.submit((error) => answers.push(error?.name));
+    log.submit((error) => responses.push(error?.name));
     assert.equal(log.logEndOffset, 1);
     // It is in the log, so that nothing is staged.
-    log.submit((error) => answers.push(error?.name));
-    assert.deepEqual(answers, []);
+    log.submit((error) => responses.push(error?.name));
+    assert.deepEqual(responses, []);
     while (held.length > 0) held.shift()!();
     const outcome = code === null ? undefined : 'DiskError';
-    assert.deepEqual(answers, [outcome, outcome]);
+    assert.deepEqual(responses, [outcome, outcome]);
   }
 });

@@ -45,8 +45,8 @@ test('however many logs there are, the indexes of their sealed segments share on
   for (const { log, disk } of opened.reverse()) {
     for (const baseOffset of sealedSegments(disk).reverse()) {
       sealed++;
-      const answer = await readFrom(log, baseOffset + 5, 100);
-      assert.ok(answer !== 'out-of-range' && answer.nextOffset === baseOffset + 6);
+      const response = await readFrom(log, baseOffset + 5, 100);
+      assert.ok(response !== 'out-of-range' && response.nextOffset === baseOffset + 6);
     }
   }
   const held = sealed - indexReads;

@@ -87,16 +87,16 @@ export async function readAll(log: PartitionLog, random: SeededRandom): Promise<
   const batches: Uint8Array[] = [];
   let offset = log.logStartOffset;
   while (offset < log.logEndOffset) {
-    const answer = await readFrom(log, offset, 1 + random.below(2000));
-    assert.ok(answer !== 'out-of-range', `offset ${offset} is out of range`);
-    if (answer.bytes.length === 0) break;
-    for (let at = 0; at < answer.bytes.length; ) {
-      const size = batchSizeBytes(answer.bytes, at);
-      batches.push(answer.bytes.slice(at, at + size));
+    const response = await readFrom(log, offset, 1 + random.below(2000));
+    assert.ok(response !== 'out-of-range', `offset ${offset} is out of range`);
+    if (response.bytes.length === 0) break;
+    for (let at = 0; at < response.bytes.length; ) {
+      const size = batchSizeBytes(response.bytes, at);
+      batches.push(response.bytes.slice(at, at + size));
       at += size;
     }
-    assert.ok(answer.nextOffset > offset, 'a read goes on');
-    offset = answer.nextOffset;
+    assert.ok(response.nextOffset > offset, 'a read goes on');
+    offset = response.nextOffset;
   }
   return batches;
 }
@@ -105,12 +105,12 @@ async function assertRandomReads(log: PartitionLog, model: LogModel, random: See
   for (let i = 0; i < 5 && model.batches.length > 0; i++) {
     const offset = log.logStartOffset + random.below(log.logEndOffset - log.logStartOffset);
     const bound = log.logStartOffset + random.below(log.logEndOffset - log.logStartOffset + 1);
-    const answer = await readFrom(log, offset, 1 + random.below(500), bound);
-    assert.ok(answer !== 'out-of-range');
+    const response = await readFrom(log, offset, 1 + random.below(500), bound);
+    assert.ok(response !== 'out-of-range');
     const wanted = model.batches.find((batch) => batchLastOffset(batch, 0) >= offset);
     const isReadable = wanted !== undefined && offset < bound && batchLastOffset(wanted, 0) < bound;
-    if (!isReadable) assert.equal(answer.bytes.length, 0, `read at ${offset} below ${bound}`);
-    else assert.deepEqual(answer.bytes.subarray(0, wanted.length), wanted, `read at ${offset} below ${bound}`);
+    if (!isReadable) assert.equal(response.bytes.length, 0, `read at ${offset} below ${bound}`);
+    else assert.deepEqual(response.bytes.subarray(0, wanted.length), wanted, `read at ${offset} below ${bound}`);
   }
 }
 

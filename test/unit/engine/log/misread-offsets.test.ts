@@ -74,7 +74,7 @@ async function recoveredWithFlip(files: Record<string, Uint8Array>, bit: number)
 
 test('a truncation that misreads a bit cuts at the right place, or fails and cuts nothing', async () => {
   const kept = 3;
-  let refusals = 0;
+  let errors = 0;
   for (const { batch, bit, where } of bitsOf(placingBytes)) {
     const { inner, log, misreads } = await filled();
     misreads.push(bit);
@@ -83,11 +83,11 @@ test('a truncation that misreads a bit cuts at the right place, or fails and cut
     const left = inner.contents()[firstLog]!.length / batchBytes;
     assert.deepEqual([log.logEndOffset, left], [expected * count, expected], where);
     if (error === null) continue;
-    refusals++;
+    errors++;
     assert.match(error.message, /\.log at \d+/, where);
     assert.ok(batch <= kept, `damage behind the cut does not matter: ${where}`);
   }
-  assert.ok(refusals > 0);
+  assert.ok(errors > 0);
 });
 
 test('recovery cuts before a batch whose base offset the next batch contradicts', async () => {

@@ -30,14 +30,14 @@ for (const [name, options] of [
     let offset = 0;
     const read: number[] = [];
     while (offset < log.logEndOffset) {
-      const answer = await readFrom(log, offset, 300);
-      assert.ok(answer !== 'out-of-range' && answer.nextOffset > offset);
-      for (let at = 0; at < answer.bytes.length; at += batchSizeBytes(answer.bytes, at)) {
-        const size = batchSizeBytes(answer.bytes, at);
-        read.push(batchBaseOffset(answer.bytes, at));
-        assert.deepEqual(answer.bytes.slice(at, at + size), written[read.length - 1]);
+      const response = await readFrom(log, offset, 300);
+      assert.ok(response !== 'out-of-range' && response.nextOffset > offset);
+      for (let at = 0; at < response.bytes.length; at += batchSizeBytes(response.bytes, at)) {
+        const size = batchSizeBytes(response.bytes, at);
+        read.push(batchBaseOffset(response.bytes, at));
+        assert.deepEqual(response.bytes.slice(at, at + size), written[read.length - 1]);
       }
-      offset = answer.nextOffset;
+      offset = response.nextOffset;
     }
     assert.equal(read.length, written.length);
     assert.equal(await readFrom(log, log.logEndOffset + 1), 'out-of-range');
@@ -55,18 +55,18 @@ for (const [name, options] of [
     assert.equal(again.segmentCount, log.segmentCount);
     assert.equal(again.latestEpoch, 0);
     await appendTo(again);
-    const answer = await readFrom(again, 59);
-    assert.ok(answer !== 'out-of-range' && answer.nextOffset === 61);
+    const response = await readFrom(again, 59);
+    assert.ok(response !== 'out-of-range' && response.nextOffset === 61);
   });
 }
 
 test('a reader gets nothing at or above its bound, at batch granularity', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   for (let i = 0; i < 10; i++) await appendTo(log, { count: 5 });
-  const answer = await readFrom(log, 12, 1 << 20, 30);
-  assert.ok(answer !== 'out-of-range');
-  assert.equal(batchBaseOffset(answer.bytes, 0), 10);
-  assert.equal(answer.nextOffset, 30);
+  const response = await readFrom(log, 12, 1 << 20, 30);
+  assert.ok(response !== 'out-of-range');
+  assert.equal(batchBaseOffset(response.bytes, 0), 10);
+  assert.equal(response.nextOffset, 30);
   assert.deepEqual(await readFrom(log, 30, 1 << 20, 30), { bytes: new Uint8Array(0), nextOffset: 30 });
 });
 
@@ -91,10 +91,10 @@ test('a first batch larger than asked for is read whole', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { valueBytes: 9000 });
   await appendTo(log);
-  const answer = await readFrom(log, 0, 100);
-  assert.ok(answer !== 'out-of-range');
-  assert.equal(answer.nextOffset, 1);
-  assert.ok(answer.bytes.length > 9000);
+  const response = await readFrom(log, 0, 100);
+  assert.ok(response !== 'out-of-range');
+  assert.equal(response.nextOffset, 1);
+  assert.ok(response.bytes.length > 9000);
 });
 
 test('a failed write is answered with the failure and takes the directory offline', async () => {

@@ -145,20 +145,20 @@ test('recovery holds no more than the indexes of a segment or two, however many 
   const { fixture, files } = await filled();
   const names = logNames(files);
   const written = new Set<string>();
-  let mostHeld = 0;
+  let maxHeld = 0;
   let looked = 0;
   const fault = ({ kind, path }: { kind: string; path: string }): null => {
     if (kind === 'write') written.add(path);
     if (kind !== 'read' || !names.includes(path)) return null;
     looked = Math.max(looked, names.indexOf(path) + 1);
     const held = names.slice(0, looked).filter((name) => !written.has(name.replace('.log', '.index')));
-    mostHeld = Math.max(mostHeld, held.length);
+    maxHeld = Math.max(maxHeld, held.length);
     return null;
   };
   const log = await openTestLog(new SimulatedDisk({ files, fault }), fixture, { config, cleanShutdown: false });
   assert.equal(log.logEndOffset, 30);
   assert.ok(looked > 4 && looked === names.length, `${looked} segments`);
-  assert.ok(mostHeld <= 2, `${mostHeld} of ${names.length} segments had indexes that were in no file`);
+  assert.ok(maxHeld <= 2, `${maxHeld} of ${names.length} segments had indexes that were in no file`);
 });
 
 test('missing, torn and damaged indexes are rebuilt', async () => {
@@ -182,8 +182,8 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
     const { log, disk } = await opened(fixture, damaged, true, 30);
     assert.equal(log.logEndOffset, 30);
     for (let offset = 0; offset < 30; offset++) {
-      const answer = await readFrom(log, offset, 100);
-      assert.ok(answer !== 'out-of-range' && answer.nextOffset === offset + 1);
+      const response = await readFrom(log, offset, 100);
+      assert.ok(response !== 'out-of-range' && response.nextOffset === offset + 1);
       await new Promise<void>((resolve, reject) =>
         log.lookUpOffset(1_000_000 + offset, (error, found) => {
           if (error !== null) reject(error);

@@ -18,7 +18,7 @@ test('retention by size keeps up with a producer that fills segments as fast as 
   const config = { segmentBytes: 400, retentionMs: -1, retentionBytes: 4000 };
   const log = await openTestLog(disk, logFixture(), { config });
   isBusy = true;
-  let mostSegments = 0;
+  let maxSegments = 0;
   let deleted = 0;
   const retain = (): void =>
     log.applyRetention(1_000_000, (error, count) => {
@@ -27,26 +27,26 @@ test('retention by size keeps up with a producer that fills segments as fast as 
       operations.push(retain);
     });
   retain();
-  let isAnswered = true;
+  let hasResponse = true;
   const wanted = 2000;
   for (let turns = 0; log.nextOffset < wanted; turns++) {
     assert.ok(turns < 100 * wanted, 'the producer gets no answer');
-    if (isAnswered) {
-      isAnswered = false;
+    if (hasResponse) {
+      hasResponse = false;
       const batch = testBatch({ baseOffset: log.nextOffset, partitionLeaderEpoch: 0, valueBytes: 300 });
       log.stage(batch, 0, batch.length);
       log.submit((error) => {
         assert.equal(error, null);
         log.setHighWatermark(log.logEndOffset);
-        mostSegments = Math.max(mostSegments, log.segmentCount);
-        isAnswered = true;
+        maxSegments = Math.max(maxSegments, log.segmentCount);
+        hasResponse = true;
       });
     }
     for (const run of operations.splice(0, 2)) run();
   }
-  const most = 10 + 2 * logLimits.segmentsPerRetention + logLimits.segmentsPerFlush;
-  assert.ok(mostSegments <= most, `${mostSegments} segments, ${deleted} deleted`);
-  assert.ok(deleted >= wanted - most, `${deleted} segments were deleted`);
+  const max = 10 + 2 * logLimits.segmentsPerRetention + logLimits.segmentsPerFlush;
+  assert.ok(maxSegments <= max, `${maxSegments} segments, ${deleted} deleted`);
+  assert.ok(deleted >= wanted - max, `${deleted} segments were deleted`);
 });
 
 test('retention waits for the flush of one large segment, and those that it deletes are never flushed', async () => {

@@ -273,24 +273,24 @@ test('flush.messages holds answers back until a flush that they share', async ()
   };
   const disk = new SimulatedDisk({ defer });
   const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
-  const answeredBatches: number[] = [];
+  const acknowledgedBatches: number[] = [];
   for (let i = 0; i < 4; i++) {
     const batch = testBatch({ baseOffset: log.nextOffset });
     log.stage(batch, 0, batch.length);
     log.submit((error) => {
       assert.equal(error, null);
-      answeredBatches.push(i);
+      acknowledgedBatches.push(i);
     });
   }
-  assert.deepEqual(answeredBatches, []);
+  assert.deepEqual(acknowledgedBatches, []);
   waiting.shift()!();
-  assert.deepEqual(answeredBatches, [0]);
+  assert.deepEqual(acknowledgedBatches, [0]);
   assert.equal(log.flushedOffset, 1);
   // This disk keeps a file's writes behind its flush: one batch went out with the next, two had to gather.
   waiting.shift()!();
-  assert.deepEqual(answeredBatches, [0, 1]);
+  assert.deepEqual(acknowledgedBatches, [0, 1]);
   waiting.shift()!();
-  assert.deepEqual(answeredBatches, [0, 1, 2, 3]);
+  assert.deepEqual(acknowledgedBatches, [0, 1, 2, 3]);
   assert.equal(kinds.filter((kind) => kind === 'sync').length, 3);
   assert.equal(log.flushedOffset, 4);
 });

@@ -18,7 +18,7 @@ const moment = { sharedMs: 5000, wallMs: 100_000 };
 const io = new Map(
   ['read_bytes', 'write_bytes', 'cancelled_write_bytes', 'rchar', 'wchar', 'syscr', 'syscw'].map((name) => [name, 1]),
 );
-const facts = { io, cpuSeconds: 1.5, residentBytes: 1e8, openFiles: 20, mostOpenFiles: 1024, startedAtSeconds: 1e9 };
+const facts = { io, cpuSeconds: 1.5, residentBytes: 1e8, openFiles: 20, maxOpenFiles: 1024, startedAtSeconds: 1e9 };
 const random = new SeededRandom(7);
 
 function render(source: MetricsSource, format: ExpositionFormat = 'text'): Scrape {

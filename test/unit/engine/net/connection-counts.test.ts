@@ -10,10 +10,10 @@ function setUp(
   maxConnectionsPerIp: number,
   ceiling = 1000,
   keptForBrokers = 0,
-  mostWaiting = 0,
+  maxWaiting = 0,
 ) {
   const buffer = ConnectionCounts.allocate(2);
-  const limits = () => ({ maxConnections, maxConnectionsPerIp, perIpOverrides, ceiling, keptForBrokers, mostWaiting });
+  const limits = () => ({ maxConnections, maxConnectionsPerIp, perIpOverrides, ceiling, keptForBrokers, maxWaiting });
   // Two shards over the same counts.
   return [new ConnectionCounts(buffer, 0, limits), new ConnectionCounts(buffer, 1, limits), buffer] as const;
 }

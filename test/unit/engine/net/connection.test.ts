@@ -66,7 +66,7 @@ test('a frame beyond the largest chunk lies on the heap, under the budget, and i
   assert.ok(fixture.heapKib >= 9 * 1024);
   const [exchange] = fixture.started;
   assert.equal(exchange!.chunk, -1);
-  exchange!.answer([Buffer.from('done')]);
+  exchange!.respond([Buffer.from('done')]);
   await fixture.turn();
   fixture.transport.destroy();
   assert.deepEqual([fixture.heapKib, fixture.heldCounts], [0, 0]);
@@ -226,7 +226,7 @@ test('whole frames that wait are started after their sender has gone, and then t
     [2, 100],
   ]);
   assert.ok(fixture.transport.isDestroyed);
-  for (const exchange of fixture.started) exchange.answer([]);
+  for (const exchange of fixture.started) exchange.respond([]);
   assert.deepEqual([fixture.heldCounts, fixture.heapKib], [0, 0]);
 });
 
@@ -236,17 +236,17 @@ test('a sender that goes with nothing left to start is let go at once', async ()
   await fixture.turn();
   fixture.connection.ended();
   assert.equal(fixture.closedFor, 'closed by the peer');
-  fixture.started[0]!.answer([]);
+  fixture.started[0]!.respond([]);
   assert.equal(fixture.heldCounts, 0);
 });
 
 test('replies leave in the order of the requests', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 4; i++) fixture.transport.deliver(requestFrame(i, 8));
-  for (const index of [2, 1, 3]) fixture.started[index]!.answer([Buffer.of(index)]);
+  for (const index of [2, 1, 3]) fixture.started[index]!.respond([Buffer.of(index)]);
   await fixture.turn();
   assert.equal(fixture.transport.written.length, 0);
-  fixture.started[0]!.answer([Buffer.of(0)]);
+  fixture.started[0]!.respond([Buffer.of(0)]);
   await fixture.turn();
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [0, 1, 2, 3]);
 });
@@ -254,10 +254,10 @@ test('replies leave in the order of the requests', async () => {
 test('a reply without parts is a place in the order and no bytes', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 2; i++) fixture.transport.deliver(requestFrame(i, 8));
-  fixture.started[1]!.answer([Buffer.of(1)]);
+  fixture.started[1]!.respond([Buffer.of(1)]);
   await fixture.turn();
   assert.equal(fixture.transport.written.length, 0);
-  fixture.started[0]!.answer([]);
+  fixture.started[0]!.respond([]);
   await fixture.turn();
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [1]);
 });
@@ -285,14 +285,14 @@ test('a connection that goes in mid-flight gives nothing back that others hold, 
   for (let i = 0; i < 3; i++) fixture.transport.deliver(requestFrame(i, 50_000));
   fixture.transport.deliver(requestFrame(9, 50_000).subarray(0, 20_000));
   const released: number[] = [];
-  fixture.started[1]!.answer([Buffer.of(1)], [() => released.push(1)]);
+  fixture.started[1]!.respond([Buffer.of(1)], [() => released.push(1)]);
   fixture.transport.destroy();
   assert.deepEqual(released, [1]);
   assert.ok(fixture.heldCounts > 0, 'requests under way keep their bytes');
   for (const index of [0, 2]) {
     const exchange = fixture.started[index]!;
     assert.ok(exchange.bytes.subarray(exchange.start, exchange.end).every((byte) => byte === index));
-    exchange.answer([Buffer.of(index)], [() => released.push(index)]);
+    exchange.respond([Buffer.of(index)], [() => released.push(index)]);
   }
   assert.deepEqual(released, [1, 0, 2]);
   assert.equal(fixture.heldCounts, 0);
@@ -306,7 +306,7 @@ test('a request that is given up closes the connection', async () => {
   fixture.started[0]!.abort('nonsense');
   assert.ok(fixture.transport.isDestroyed);
   assert.equal(fixture.closedFor, 'nonsense');
-  fixture.started[1]!.answer([Buffer.of(1)]);
+  fixture.started[1]!.respond([Buffer.of(1)]);
   await fixture.turn();
   assert.equal(fixture.transport.written.length, 0);
   assert.equal(fixture.heldCounts, 0);
@@ -320,7 +320,7 @@ test('each part of an answer is free when it is sent, whatever becomes of the ot
   const released: string[] = [];
   const parts = [Buffer.alloc(9), Buffer.alloc(90_000), Buffer.alloc(3), Buffer.alloc(80_000)];
   const releases = [undefined, () => released.push('a'), undefined, () => released.push('b')];
-  fixture.started[0]!.answer(parts, releases);
+  fixture.started[0]!.respond(parts, releases);
   await fixture.turn();
   assert.deepEqual(
     dones.map((done) => done !== undefined),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeAnswer } from '../../../../engine/protocol/encode-answer.ts';
+import { encodeResponse } from '../../../../engine/protocol/encode-answer.ts';
 import * as createTopicsResponse from '../../../../engine/protocol/generated/create-topics-response.js';
 import { ProtocolError } from '../../../../engine/protocol/protocol-error.ts';
 import { Reader } from '../../../../engine/protocol/reader.ts';
@@ -13,7 +13,7 @@ const codec = {
 
 function roundTrip(name: string, errorMessage: string): { name: string; errorMessage: string | null } {
   const writer = new Writer();
-  encodeAnswer(codec, writer, { topics: [{ name, errorCode: 17, errorMessage }] }, 5);
+  encodeResponse(codec, writer, { topics: [{ name, errorCode: 17, errorMessage }] }, 5);
   const [topic] = codec.decode(new Reader(writer.toBytes()), 5).topics;
   return topic!;
 }

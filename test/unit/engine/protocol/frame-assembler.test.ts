@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { FrameAssembler } from '../../../../engine/protocol/frame-assembler.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
-const leastBytes = 100;
+const minBytes = 100;
 
 /** As a connection does: into the frame under way where that has room, else into a place of its own. */
 function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom): number {
-  const own = new Uint8Array(leastBytes);
+  const own = new Uint8Array(minBytes);
   let inFrames = 0;
   for (let at = 0; at < stream.length; ) {
-    const inFrame = frames.landing(leastBytes);
+    const inFrame = frames.landing(minBytes);
     const target = inFrame ?? own;
     const length = Math.min(target.length, stream.length - at, 1 + random.below(500));
     target.set(stream.subarray(at, at + length));
@@ -84,8 +84,8 @@ test('no memory is taken for what a frame claims to be', () => {
   assert.ok(frames.take(head));
   let arrived = 4;
   for (let n = 0; n < 12; n++) {
-    const room = frames.landing(leastBytes)!;
-    assert.ok(room.length <= Math.max(leastBytes, arrived), `${room.length} where ${arrived} came`);
+    const room = frames.landing(minBytes)!;
+    assert.ok(room.length <= Math.max(minBytes, arrived), `${room.length} where ${arrived} came`);
     frames.landed(room.length);
     arrived += room.length;
   }

@@ -19,9 +19,9 @@ function topic(name: string, partitions: number): Topic {
   };
 }
 
-function* partsOf<T>(all: readonly T[], most: number): Generator<readonly T[], readonly T[], undefined> {
+function* partsOf<T>(all: readonly T[], max: number): Generator<readonly T[], readonly T[], undefined> {
   let from = 0;
-  for (; from + most < all.length; from += most) yield all.slice(from, from + most);
+  for (; from + max < all.length; from += max) yield all.slice(from, from + max);
   return all.slice(from);
 }
 
@@ -32,9 +32,9 @@ test('a message whose lists are made in parts, one in the other too, has the byt
   for (let version = 0; version <= 13; version++) {
     const whole = new Writer();
     encodeMetadataResponse(whole, message, version);
-    for (const most of [1, 4, 7]) {
+    for (const max of [1, 4, 7]) {
       const lists = new ListsInParts();
-      const inParts = topics.map((one) => ({ ...one, partitions: lists.of(partsOf(one.partitions!, most)) }));
+      const inParts = topics.map((one) => ({ ...one, partitions: lists.of(partsOf(one.partitions!, max)) }));
       const first = { ...message, topics: lists.of(partsOf(inParts, 2)) };
       assert.equal(lists.areWhole, false);
       const seen: object[] = [];
@@ -48,8 +48,8 @@ test('a message whose lists are made in parts, one in the other too, has the byt
       let next = encoding.next();
       for (; next.done !== true; next = encoding.next()) steps++;
       const bytes = Buffer.concat(next.value);
-      assert.deepEqual(bytes.subarray(9), Buffer.from(whole.toBytes()), `version ${version}, ${most} at once`);
-      assert.ok(steps >= 450 / most, `${steps} steps`);
+      assert.deepEqual(bytes.subarray(9), Buffer.from(whole.toBytes()), `version ${version}, ${max} at once`);
+      assert.ok(steps >= 450 / max, `${steps} steps`);
       assert.equal(seen.length, steps);
     }
   }

@@ -160,11 +160,11 @@ test('a section of more tagged fields than Apache Kafka takes is refused, whethe
       w.uvarint(count);
       w.raw(new Uint8Array(2 * count));
     });
-  const most = section(messageLimits.taggedFields);
+  const max = section(messageLimits.taggedFields);
   const more = section(messageLimits.taggedFields + 1);
-  assert.equal(new Reader(most).unknownTags().length, messageLimits.taggedFields);
+  assert.equal(new Reader(max).unknownTags().length, messageLimits.taggedFields);
   fails('count-too-large', () => new Reader(more).unknownTags());
-  const r = new Reader(most);
+  const r = new Reader(max);
   r.skipTags();
   r.expectEnd();
   fails('count-too-large', () => new Reader(more).skipTags());

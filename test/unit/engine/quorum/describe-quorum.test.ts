@@ -38,11 +38,11 @@ test('every version tells of the voters what it has room for', async () => {
   };
   for (const version of [0, 1, 2]) {
     const body = await describeQuorumApi(leading, version, requestFor('__cluster_metadata', version));
-    const answer = decodeDescribeQuorumResponse(new Reader(body!), version);
-    const { currentVoters, leaderEpoch } = answer.topics[0]!.partitions[0]!;
+    const response = decodeDescribeQuorumResponse(new Reader(body!), version);
+    const { currentVoters, leaderEpoch } = response.topics[0]!.partitions[0]!;
     assert.equal(leaderEpoch, 3);
     assert.equal(currentVoters[0]!.lastFetchTimestamp, version >= 1 ? 5n : -1n);
     assert.equal(currentVoters[0]!.replicaDirectoryId === replica.directoryId, version >= 2);
-    assert.equal(answer.nodes.length, version >= 2 ? 1 : 0);
+    assert.equal(response.nodes.length, version >= 2 ? 1 : 0);
   }
 });

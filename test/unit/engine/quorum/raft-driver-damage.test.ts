@@ -22,10 +22,10 @@ async function failureWithTurnedBit(at: number): Promise<string> {
     });
   const replica = { id: 2, directoryId: 'DirectoryIdOfFollowerA' };
   const place = { epoch: node.driver.epoch(), offset: 0, lastEpoch: 0, highWatermark: -1, maxWaitMs: 0 };
-  const answers: RaftResponse[] = [];
-  node.driver.receive({ kind: 'fetch', replica, ...place }, (response) => answers.push(response));
+  const responses: RaftResponse[] = [];
+  node.driver.receive({ kind: 'fetch', replica, ...place }, (response) => responses.push(response));
   await until(node, () => node.failures.length > 0);
-  assert.deepEqual(answers, []);
+  assert.deepEqual(responses, []);
   return String(node.failures[0]);
 }
 

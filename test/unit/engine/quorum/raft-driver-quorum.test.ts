@@ -38,11 +38,11 @@ class Quorum {
         setImmediate(() => {
           const target = this.nodes.get(to);
           if (this.isolated.has(id) || this.isolated.has(to)) return;
-          if (target === undefined) from?.driver.unanswered(correlation);
+          if (target === undefined) from?.driver.pending(correlation);
           else {
             target.driver.receive(request, (response) => {
               setImmediate(() => {
-                if (!this.isolated.has(id) && !this.isolated.has(to)) from?.driver.answered(correlation, response);
+                if (!this.isolated.has(id) && !this.isolated.has(to)) from?.driver.onResponse(correlation, response);
               });
             });
           }

@@ -56,27 +56,27 @@ test('the voters change while a new leader still reads its log: it writes behind
   holds.add('sync');
   const endpoints = [{ name: 'CONTROLLER', host: 'moved', port: 9093 }];
   const epoch = driver.epoch();
-  const answers: string[] = [];
+  const responses: string[] = [];
   const change = { kind: 'update-voter', epoch, voter: { ...testVoter(), endpoints } } as const;
-  driver.receive(change, ({ error }) => answers.push(error));
+  driver.receive(change, ({ error }) => responses.push(error));
   assert.deepEqual(driver.voters[0]?.endpoints, endpoints);
 
   listener.onLeader = () => void driver.append(epoch, [configRecord('b', '2')]);
   release('read');
   release('sync');
   await until(node, () => listener.committedState.has('b'));
-  assert.deepEqual(answers, ['none']);
+  assert.deepEqual(responses, ['none']);
   assert.deepEqual(node.failures, []);
 });
 
 test('requests that come while the snapshot is still being loaded are answered after the start', async () => {
   const { driver, failures } = await openNode(new SimulatedDisk(), { staticVoters });
-  const answers: string[] = [];
+  const responses: string[] = [];
   const { id, directoryId } = testVoter();
   const begin = { kind: 'begin-epoch', leaderId: 2, epoch: 1, voter: { id, directoryId }, endpoints: [] } as const;
-  driver.receive(begin, ({ error }) => answers.push(error));
-  assert.deepEqual([answers, failures], [[], []]);
+  driver.receive(begin, ({ error }) => responses.push(error));
+  assert.deepEqual([responses, failures], [[], []]);
   await driver.start();
-  assert.equal(answers.length, 1);
+  assert.equal(responses.length, 1);
   assert.deepEqual(failures, []);
 });

@@ -38,16 +38,16 @@ test('a replica that fetches a snapshot which a newer one replaces is told so, a
     return node.driver.latestSnapshot()!;
   };
   const replaced = await nextSnapshot('1');
-  let answer: RaftResponse | undefined;
+  let response: RaftResponse | undefined;
   kinds.add('read');
   const replica = { id: 2, directoryId: 'DirectoryIdOfVoter002A' };
   node.driver.receive({ kind: 'fetch-snapshot', replica, epoch: 1, snapshot: replaced, positionBytes: 0 }, (given) => {
-    answer = given;
+    response = given;
   });
   assert.equal(held.length, 1);
   kinds.clear();
   assert.notDeepEqual(await nextSnapshot('2'), replaced);
   for (const read of held) read();
-  await until(node, () => answer !== undefined || node.failures.length > 0);
-  assert.deepEqual([answer?.error, node.failures], ['snapshot-not-found', []]);
+  await until(node, () => response !== undefined || node.failures.length > 0);
+  assert.deepEqual([response?.error, node.failures], ['snapshot-not-found', []]);
 });

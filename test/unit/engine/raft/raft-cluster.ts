@@ -391,8 +391,8 @@ export class Cluster {
     const asked = this.#waiting.get(id);
     assert(asked !== undefined, `request ${id} is answered twice`);
     this.#waiting.delete(id);
-    const answeredBy = asked.kind.endsWith('-voter') ? 'change-voters' : asked.kind;
-    assert.equal(answeredBy, response.kind);
+    const respondedBy = asked.kind.endsWith('-voter') ? 'change-voters' : asked.kind;
+    assert.equal(respondedBy, response.kind);
     this.#show(from.id, asked.from, undefined, response);
     this.#fly(() => {
       const node = this.node(asked.from);

@@ -13,7 +13,7 @@ function each<T>(items: readonly T[], act: (item: T) => void): void {
   for (const item of items) act(item);
 }
 
-class Story {
+class Scenario {
   lines: string[] = [];
   #cluster: Cluster | null = null;
 
@@ -138,9 +138,9 @@ class Story {
   /** kraft.version of a leader gets a level, unless something stands against it. */
   #upgrade([id, version]: readonly number[]): void {
     const node = this.cluster.node(id);
-    const refusal = node.raft!.kraftUpgradeRefusal(version);
-    if (refusal === null) node.step({ type: 'upgrade-kraft-version', version });
-    else this.lines.push(`refused: ${refusal}`);
+    const error = node.raft!.kraftUpgradeError(version);
+    if (error === null) node.step({ type: 'upgrade-kraft-version', version });
+    else this.lines.push(`refused: ${error}`);
   }
 
   /** Out of turn, as a message that was long under way: candidate, voter, epoch. */
@@ -190,7 +190,7 @@ class Story {
 }
 
 function replay(script: string): string {
-  const story = new Story();
+  const scenario = new Scenario();
   const out: string[] = [];
   for (const line of script.split('\n')) {
     if (line.startsWith('  ')) continue;
@@ -198,9 +198,9 @@ function replay(script: string): string {
       out.push(line);
       continue;
     }
-    story.run(line);
-    out.push(line, ...story.lines.map((each) => `  ${each}`));
-    story.lines = [];
+    scenario.run(line);
+    out.push(line, ...scenario.lines.map((each) => `  ${each}`));
+    scenario.lines = [];
   }
   return out.join('\n');
 }

@@ -69,19 +69,19 @@ test('the fetch that commits the removal of the leader is answered, also where i
   const leader = [...cluster.nodes.values()].find((node) => node.raft?.canAppend === true);
   assert.ok(leader !== undefined, 'one is elected');
 
-  const unanswered = new Set<number>();
+  const pending = new Set<number>();
   const [step, respond] = [leader.step.bind(leader), cluster.sendResponse.bind(cluster)];
   leader.step = (event) => {
-    if (event.type === 'request') unanswered.add(event.id);
+    if (event.type === 'request') pending.add(event.id);
     step(event);
   };
   cluster.sendResponse = (from, id, response) => {
-    unanswered.delete(id);
+    pending.delete(id);
     respond(from, id, response);
   };
   const voter = { id: leader.id, directoryId: voterOf(leader.id).directoryId };
   cluster.sendRequest(leader, -1, leader.id, { kind: 'remove-voter', voter, timeoutMs: 1000 });
   cluster.advance(20_000);
   assert.equal(leader.raft?.roleName, 'follower');
-  assert.deepEqual([...unanswered], []);
+  assert.deepEqual([...pending], []);
 });

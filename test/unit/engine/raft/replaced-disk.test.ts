@@ -24,8 +24,8 @@ test('a voter that came back with another disk is told of the leader now and the
   // The next leader has heard nothing of it yet.
   leader.step({ type: 'resign', epoch: leader.raft!.epoch });
   cluster.advance(30_000);
-  const most = 30_000 / (defaultRaftTimings.fetchTimeoutMs / 2) + 1;
-  assert.ok(told >= 1 && told <= most, `${told} times within 30 s`);
+  const max = 30_000 / (defaultRaftTimings.fetchTimeoutMs / 2) + 1;
+  assert.ok(told >= 1 && told <= max, `${told} times within 30 s`);
 });
 
 /** Whether the leader counts on every node as it is now, and nothing of that is on its way. */

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
-import { Catalogue } from '#engine/remote/catalogue.ts';
+import { Catalog } from '#engine/remote/catalogue.ts';
 import { tieredThrough } from '#engine/remote/expiry.ts';
 import {
   changeEvent,
@@ -43,25 +43,25 @@ function segment(startOffset: number, endOffset: number, epochs = [{ epoch: 0, s
   };
 }
 
-function catalogueOf(segments: Iterable<RemoteSegment>): Catalogue {
-  const catalogue = new Catalogue();
+function catalogOf(segments: Iterable<RemoteSegment>): Catalog {
+  const catalog = new Catalog();
   let offset = 0;
   for (const each of segments) {
-    for (const event of finishedEvents(each)) catalogue.replay(decodeRemoteEvent(encodeRemoteEvent(event)), offset++);
+    for (const event of finishedEvents(each)) catalog.replay(decodeRemoteEvent(encodeRemoteEvent(event)), offset++);
   }
-  return catalogue;
+  return catalog;
 }
 
 test("Apache Kafka's records are read, and written again byte for byte", () => {
   const events = ofApache.map(decodeRemoteEvent);
   assert.deepEqual(events.map(encodeRemoteEvent), ofApache);
-  const catalogue = new Catalogue();
-  catalogue.replay(events[0], 0);
-  assert.equal(catalogue.of(partition)!.segmentAt(499, 1), undefined);
-  catalogue.replay(events[1], 1);
-  assert.equal(catalogue.of(partition)!.segmentAt(499, 1)?.endOffset, 499);
-  catalogue.replay(events[2], 2);
-  assert.equal(catalogue.of(partition), undefined);
+  const catalog = new Catalog();
+  catalog.replay(events[0], 0);
+  assert.equal(catalog.of(partition)!.segmentAt(499, 1), undefined);
+  catalog.replay(events[1], 1);
+  assert.equal(catalog.of(partition)!.segmentAt(499, 1)?.endOffset, 499);
+  catalog.replay(events[2], 2);
+  assert.equal(catalog.of(partition), undefined);
 });
 
 test('a record that is cut short is refused', () => {
@@ -86,18 +86,18 @@ test('a segment of another history is read only as far as it agrees', () => {
   ];
   const lineage = { epochs, logEndOffset: 100 };
   const lost = [segment(0, 9), segment(10, 19), segment(20, 29, [{ epoch: 1, startOffset: 20 }])];
-  const before = catalogueOf(lost).of(partition)!;
+  const before = catalogOf(lost).of(partition)!;
   assert.deepEqual([before.next(12, lineage)?.endOffset, before.next(15, lineage)], [14, undefined]);
   assert.equal(before.highestOffset(lineage), 14);
-  const after = catalogueOf([...lost, segment(5, 24, [{ epoch: 0, startOffset: 5 }, epochs[1]])]).of(partition)!;
+  const after = catalogOf([...lost, segment(5, 24, [{ epoch: 0, startOffset: 5 }, epochs[1]])]).of(partition)!;
   assert.deepEqual([after.next(12, lineage)?.endOffset, after.highestOffset(lineage)], [24, 24]);
   assert.deepEqual([after.segmentAt(22, 1)?.startOffset, after.segmentAt(22, 2)?.startOffset], [20, 5]);
 });
 
 test('the disk is not freed beyond a gap in the tier', () => {
-  const catalogue = catalogueOf([segment(0, 9), segment(20, 29)]).of(partition);
+  const catalog = catalogOf([segment(0, 9), segment(20, 29)]).of(partition);
   const through = (localLogStartOffset: number) =>
-    tieredThrough(catalogue, {
+    tieredThrough(catalog, {
       epochs: [{ epoch: 0, startOffset: 0 }],
       logEndOffset: 99,
       localLogStartOffset,
@@ -107,16 +107,16 @@ test('the disk is not freed beyond a gap in the tier', () => {
 
 test('a state never goes back, and repeated records count only as a pair', () => {
   const only = segment(0, 9);
-  const catalogue = catalogueOf([only]);
-  const listed = () => catalogue.of(partition)!.get(only.segmentId)!;
+  const catalog = catalogOf([only]);
+  const listed = () => catalog.of(partition)!.get(only.segmentId)!;
   const [started, finished] = finishedEvents(only);
-  catalogue.replay(started, 50);
+  catalog.replay(started, 50);
   assert.deepEqual([listed().state, listed().recordOffset], [segmentState.copyFinished, 0]);
-  catalogue.replay(finished, 51);
+  catalog.replay(finished, 51);
   assert.equal(listed().recordOffset, 50);
-  catalogue.replay(changeEvent({ ...only, state: segmentState.deleteStarted }), 52);
-  catalogue.replay(finished, 53);
-  assert.deepEqual([listed().state, catalogue.of(partition)!.sizeBytes], [segmentState.deleteStarted, 0]);
+  catalog.replay(changeEvent({ ...only, state: segmentState.deleteStarted }), 52);
+  catalog.replay(finished, 53);
+  assert.deepEqual([listed().state, catalog.of(partition)!.sizeBytes], [segmentState.deleteStarted, 0]);
 });
 
 test('100,000 segments take less than 50 MB', (t) => {
@@ -130,9 +130,9 @@ test('100,000 segments take less than 50 MB', (t) => {
     for (let at = 0; at < 100_000; at++) yield { ...segment(at * 1e6, at * 1e6 + 999_999), partition: at % 100 };
   }
   const beforeBytes = usedBytes();
-  const catalogue = catalogueOf(segments());
+  const catalog = catalogOf(segments());
   const bytes = usedBytes() - beforeBytes;
   t.diagnostic(`${(bytes / 1e6).toFixed(1)} MB`);
   assert.ok(bytes < 50e6, `${bytes} bytes`);
-  assert.equal(catalogue.of(partition)!.segments.length, 1000);
+  assert.equal(catalog.of(partition)!.segments.length, 1000);
 });

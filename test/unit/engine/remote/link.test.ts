@@ -10,9 +10,9 @@ class Channel {
   private readonly queue: [to: number, message: LinkMessage][] = [];
   private lives = 0;
 
-  start(side: 0 | 1, answer = (number: number, reply: LinkReply<number>) => reply(null, 2 * number)): Link {
+  start(side: 0 | 1, respond = (number: number, reply: LinkReply<number>) => reply(null, 2 * number)): Link {
     const link = new Link(String(this.lives++), (message) => this.queue.push([1 - side, message]));
-    link.serve(double, answer);
+    link.serve(double, respond);
     this.ends[side] = link;
     link.open();
     return link;
@@ -31,9 +31,9 @@ test('a question fails while the other end has not started, and is answered once
   await assert.rejects(asker.call(double, 1), /has not started/);
   channel.start(1);
   channel.deliver();
-  const answer = asker.call(double, 2);
+  const response = asker.call(double, 2);
   channel.deliver();
-  assert.equal(await answer, 4);
+  assert.equal(await response, 4);
 });
 
 test('a question to a thread that dies fails when the thread has started again', async () => {
@@ -57,9 +57,9 @@ test('a thread that has started again does not get the answer to its former life
   first.ask(double, 1, () => {});
   const second = channel.start(0);
   channel.deliver();
-  const answer = second.call(double, 5);
+  const response = second.call(double, 5);
   channel.deliver();
   for (const reply of replies) reply();
   channel.deliver();
-  assert.equal(await answer, 10);
+  assert.equal(await response, 10);
 });

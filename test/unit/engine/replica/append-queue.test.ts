@@ -28,14 +28,14 @@ test('a check that throws fails only its own batch', () => {
   const host = { clock: new SteppedClock(), checksum, compression, logger } as unknown as ReplicaHost;
   const target = { validation: validationConfig({}), appendError: () => 0 } as unknown as AppendTarget;
   const queue = new AppendQueue(target, host);
-  const answers: unknown[] = [];
-  const sink = appendSink((tag, code, _baseOffset, _timeMs, detail) => answers.push([tag, code, detail?.message]));
+  const responses: unknown[] = [];
+  const sink = appendSink((tag, code, _baseOffset, _timeMs, detail) => responses.push([tag, code, detail?.message]));
   for (const tag of [1, 2]) {
     const batch = testBatch();
     queue.push(new Append(batch, 0, batch.length, -1, sink, tag));
   }
   const refused = (tag: number) => [tag, errorCode.UNKNOWN_SERVER_ERROR, 'The batch could not be checked.'];
-  assert.deepEqual(answers, [refused(1), refused(2)]);
+  assert.deepEqual(responses, [refused(1), refused(2)]);
   assert.deepEqual(
     logger.lines.map(({ level, message }) => [level, message]),
     Array.from({ length: 2 }, () => ['error', 'the check of a batch failed unexpectedly']),
@@ -101,12 +101,12 @@ test('batches that waited for one in the background are taken in time proportion
     const validation = validationConfig({ targetCodec: compressionCodec.gzip });
     const target = { validation, appendError: () => code } as unknown as AppendTarget;
     const queue = new AppendQueue(target, host as unknown as ReplicaHost);
-    let answered = 0;
-    const sink = appendSink(() => (answered += 1));
+    let responded = 0;
+    const sink = appendSink(() => (responded += 1));
     for (let tag = 0; tag <= count; tag++) queue.push(new Append(batch, 0, batch.length, -1, sink, tag));
-    assert.equal(answered, 0);
+    assert.equal(responded, 0);
     code = errorCode.NOT_LEADER_OR_FOLLOWER;
     comeBack({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
-    assert.deepEqual([answered, queue.isIdle], [count + 1, true]);
+    assert.deepEqual([responded, queue.isIdle], [count + 1, true]);
   });
 });

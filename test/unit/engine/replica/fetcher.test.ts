@@ -80,7 +80,7 @@ class Script {
   interrupts = 0;
   readonly logger = new MemoryLogger();
   readonly quota = { isOver: false, recordedBytes: 0 };
-  private sent: { key: number; body: Uint8Array; answered: (answer: Uint8Array | null) => void } | undefined;
+  private sent: { key: number; body: Uint8Array; onResponse: (response: Uint8Array | null) => void } | undefined;
 
   constructor() {
     const settings = {
@@ -105,9 +105,9 @@ class Script {
         },
       },
       connection: {
-        send: (key, _version, body, _timeoutMs, answered) => {
+        send: (key, _version, body, _timeoutMs, onResponse) => {
           assert.equal(this.sent, undefined, 'one request at a time');
-          this.sent = { key, body, answered };
+          this.sent = { key, body, onResponse };
         },
         interrupt: () => {
           this.interrupts += 1;
@@ -145,19 +145,19 @@ class Script {
     return this.sent === undefined;
   }
 
-  answer(response: Init<FetchResponse>): void {
+  respond(response: Init<FetchResponse>): void {
     const writer = new Writer();
     encodeFetchResponse(writer, response, fetchVersion);
     this.reply(writer.toBytes());
   }
 
-  answerPartitions(
+  respondToPartitions(
     ...partitions: NonNullable<Init<FetchResponse>['responses']>[number]['partitions'] & object[]
   ): void {
-    this.answer({ sessionId: 5, responses: [{ topicId, partitions }] });
+    this.respond({ sessionId: 5, responses: [{ topicId, partitions }] });
   }
 
-  answerOffset(place: bigint, offset: bigint, leaderEpoch = -1): void {
+  respondToOffset(place: bigint, offset: bigint, leaderEpoch = -1): void {
     const offsetsVersion = place === -6n ? 11 : 9;
     assert.equal(this.sent?.key, apiKey.ListOffsets);
     const request = decodeListOffsetsRequest(new Reader(this.sent!.body), offsetsVersion);
@@ -170,7 +170,7 @@ class Script {
     this.reply(writer.toBytes());
   }
 
-  answerEpochEnd(asked: number, leaderEpoch: number, endOffset: bigint): void {
+  respondToEpochEnd(asked: number, leaderEpoch: number, endOffset: bigint): void {
     assert.equal(this.sent?.key, apiKey.OffsetForLeaderEpoch);
     const request = decodeOffsetForLeaderEpochRequest(new Reader(this.sent!.body), 4);
     assert.equal(request.topics[0]!.partitions[0]!.leaderEpoch, asked);
@@ -180,10 +180,10 @@ class Script {
     this.reply(writer.toBytes());
   }
 
-  reply(answer: Uint8Array | null): void {
-    const { answered } = this.sent!;
+  reply(response: Uint8Array | null): void {
+    const { onResponse } = this.sent!;
     this.sent = undefined;
-    answered(answer);
+    onResponse(response);
   }
 }
 
@@ -193,13 +193,13 @@ test('a session names what is new, and forgets what is not followed any longer',
   script.add(1);
   script.fetcher.changed();
   assert.equal(script.asked(), '0/0 0@10 1@10');
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 12n, records: new Uint8Array(4) });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 12n, records: new Uint8Array(4) });
   assert.deepEqual(log.done, ['append 4 hw 12']);
   assert.equal(script.asked(), '5/1 0@14');
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/2');
   script.fetcher.remove(1);
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/3 -1');
 });
 
@@ -209,7 +209,7 @@ test('a new session begins if an answer may have gone to an earlier entry of a p
   script.add(1);
   script.fetcher.changed();
   const log = script.add(0);
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 10n });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 10n });
   assert.deepEqual(log.done, []);
   assert.equal(script.asked(), '5/0 0@10 1@10');
 });
@@ -219,10 +219,10 @@ test('a log whose directory has failed is not fetched any more, and nothing is a
   const logs = [script.add(0), script.add(1)];
   script.fetcher.changed();
   logs[1]!.isOnline = false;
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/1 -1');
   logs[0]!.isOnline = false;
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.ok(script.isSilent());
   assert.equal(script.fetcher.size, 0);
 });
@@ -231,10 +231,10 @@ test('a session that the leader does not know is begun anew, and so is one whose
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
-  script.answer({ sessionId: 5, responses: [] });
-  script.answer({ errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND });
+  script.respond({ sessionId: 5, responses: [] });
+  script.respond({ errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND });
   assert.equal(script.asked(), '0/0 0@10');
-  script.answer({ sessionId: 6, responses: [] });
+  script.respond({ sessionId: 6, responses: [] });
   script.reply(null);
   assert.ok(script.isSilent());
   script.clock.advance(1000);
@@ -246,14 +246,14 @@ test('a log that parts from its leader is cut, and one beyond it asks where the 
   const log = script.add(0);
   script.fetcher.changed();
   // The leader's high watermark says nothing of a log that has yet to be cut (KAFKA-14704).
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 12n, divergingEpoch: { epoch: 2, endOffset: 7n } });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 12n, divergingEpoch: { epoch: 2, endOffset: 7n } });
   assert.equal(script.asked(), '5/1 0@7');
-  script.answerPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
-  script.answerOffset(-1n, 30n);
-  script.answerOffset(-2n, 20n);
+  script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
+  script.respondToOffset(-1n, 30n);
+  script.respondToOffset(-2n, 20n);
   assert.equal(script.asked(), '5/2 0@20');
-  script.answerPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
-  script.answerOffset(-1n, 15n);
+  script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
+  script.respondToOffset(-1n, 15n);
   assert.equal(script.asked(), '5/3 0@15');
   assert.deepEqual(log.done, ['truncate 2 7', 'begin 20', 'cut 15']);
 });
@@ -263,10 +263,10 @@ test('the epoch of the last record is asked with also after an answer without re
   const log = script.add(0);
   script.fetcher.changed();
   assert.deepEqual(script.lastEpochs(), [3]);
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 10n });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 10n });
   assert.deepEqual(log.done, ['append 0 hw 10']);
   // A new session names everything again.
-  script.answer({ errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND });
+  script.respond({ errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND });
   assert.deepEqual(script.lastEpochs(), [3]);
 });
 
@@ -275,10 +275,10 @@ test('a partition that is refused is left alone for a while, others go on', () =
   script.add(0);
   script.add(1);
   script.fetcher.changed();
-  script.answerPartitions({ partitionIndex: 0, errorCode: errorCode.UNKNOWN_LEADER_EPOCH });
+  script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.UNKNOWN_LEADER_EPOCH });
   assert.equal(script.asked(), '5/1 -0');
   script.clock.advance(1000);
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/2 0@10');
 });
 
@@ -298,7 +298,7 @@ test('a log that takes nothing any more is not fetched', () => {
   const script = new Script();
   script.add(0).outcome = 'failed';
   script.fetcher.changed();
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 12n, records: new Uint8Array(4) });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 12n, records: new Uint8Array(4) });
   assert.ok(script.isSilent());
   assert.equal(script.fetcher.size, 0);
 });
@@ -314,17 +314,17 @@ test('a throttled partition that is behind is left out while the quota is exceed
   script.fetcher.changed();
   assert.equal(script.interrupts, 0, 'nothing that may be asked for is new');
   script.quota.isOver = false;
-  script.answer({ sessionId: 5, responses: [] });
+  script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/1 0@10');
   script.quota.isOver = true;
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 30n, records: new Uint8Array(4) });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 30n, records: new Uint8Array(4) });
   assert.equal(script.asked(), '5/2 -0');
   assert.equal(script.quota.recordedBytes, 4);
   script.quota.isOver = false;
-  script.answerPartitions({ partitionIndex: 1, highWatermark: 14n, records: new Uint8Array(4) });
+  script.respondToPartitions({ partitionIndex: 1, highWatermark: 14n, records: new Uint8Array(4) });
   assert.equal(script.asked(), '5/3 0@14 1@14');
   script.quota.isOver = true;
-  script.answerPartitions({ partitionIndex: 0, highWatermark: 24n, records: new Uint8Array(10) });
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 24n, records: new Uint8Array(10) });
   assert.equal(script.asked(), '5/4 0@24', 'what is in sync goes on');
   assert.equal(script.quota.recordedBytes, 14, 'and counts');
 });
@@ -352,7 +352,7 @@ test('partitions that are added one by one do not delay copies of the earlier on
   }
   assert.equal(script.interrupts, 1);
   assert.equal(script.asked(), '0/0 0@10 1@10');
-  script.answerPartitions({ partitionIndex: 0 });
+  script.respondToPartitions({ partitionIndex: 0 });
   assert.equal(script.asked().split(' ').length, 50, 'the next fetch names the others');
   script.add(51);
   script.fetcher.changed();
@@ -365,7 +365,7 @@ test('a leader that refuses very many partitions is logged with one line', () =>
   for (const partition of partitions) script.add(partition);
   script.fetcher.pump();
   const refused = { errorCode: errorCode.NOT_LEADER_OR_FOLLOWER, highWatermark: -1n, records: null };
-  script.answerPartitions(...partitions.map((partitionIndex) => ({ partitionIndex, ...refused })));
+  script.respondToPartitions(...partitions.map((partitionIndex) => ({ partitionIndex, ...refused })));
   script.clock.advance(1);
   assert.deepEqual(
     script.logger.lines.map(({ fields }) => fields),
@@ -380,18 +380,18 @@ test('a follower begins at the local start of its leader, and other partitions g
   const log = script.add(0);
   script.add(1);
   script.fetcher.changed();
-  script.answerPartitions(moved);
-  script.answerOffset(-4n, 100n, 3);
+  script.respondToPartitions(moved);
+  script.respondToOffset(-4n, 100n, 3);
   // Epoch 3 begins exactly at the local start, and the leader never had epoch 2.
-  script.answerEpochEnd(2, 1, 100n);
+  script.respondToEpochEnd(2, 1, 100n);
   assert.deepEqual(log.done, ['behind the tier at 100 after epoch 1, from 5']);
   assert.equal(script.asked(), '5/1 -0');
   log.endTierStart('later');
   script.clock.advance(1000);
-  script.answer({ sessionId: 5, responses: [] });
-  script.answerPartitions(moved);
-  script.answerOffset(-4n, 120n, 3);
-  script.answerEpochEnd(2, 1, 100n);
+  script.respond({ sessionId: 5, responses: [] });
+  script.respondToPartitions(moved);
+  script.respondToOffset(-4n, 120n, 3);
+  script.respondToEpochEnd(2, 1, 100n);
   assert.equal(log.done[1], 'behind the tier at 120 after epoch 3, from 5');
   log.endTierStart('ok');
   assert.match(script.asked(), / 0@120/);
@@ -403,9 +403,9 @@ test('an empty follower skips what the tier has, if its leader knows where that 
     const log = script.add(0);
     log.skipsTieredRecords = true;
     script.fetcher.changed();
-    script.answerPartitions(moved);
-    script.answerOffset(-6n, isKnown ? 300n : -1n, 0);
-    if (!isKnown) script.answerOffset(-4n, 100n, 0);
+    script.respondToPartitions(moved);
+    script.respondToOffset(-6n, isKnown ? 300n : -1n, 0);
+    if (!isKnown) script.respondToOffset(-4n, 100n, 0);
     assert.deepEqual(log.done, [`behind the tier at ${isKnown ? 300 : 100} after epoch 0, from 5`]);
   }
 });

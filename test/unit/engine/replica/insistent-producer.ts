@@ -40,11 +40,11 @@ export class InsistentProducer {
     const { random, clock, failures } = this.#cluster;
     const { leader } = this.#cluster.state(this.#partition);
     const to = leader === -1 ? 1 + random.below(3) : leader;
-    const answered = (produced: { readonly errorCode: number } | null): void => {
+    const onResponse = (produced: { readonly errorCode: number } | null): void => {
       const code = produced?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (code !== 0 && !retriable.has(code)) failures.push(new Error(`${errorName(code)} to an idempotent producer`));
       else clock.schedule(1 + random.below(40), () => (code === 0 ? this.#sendNext() : this.#send(records)));
     };
-    this.#cluster.produce(to, this.#partition, records, answered, { timeoutMs: 300 });
+    this.#cluster.produce(to, this.#partition, records, onResponse, { timeoutMs: 300 });
   }
 }

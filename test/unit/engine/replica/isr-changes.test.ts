@@ -8,7 +8,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const topicId = 'OLW_-dMFRtW3H0fKVauU7w';
 
-function answerOf(version: number): Uint8Array {
+function responseOf(version: number): Uint8Array {
   const partition = { partitionIndex: 0, errorCode: 0, leaderId: 1, leaderEpoch: 3, isr: [1, 2], partitionEpoch: 8 };
   const writer = new Writer();
   const topics = [{ topicId, partitions: [{ ...partition, leaderRecoveryState: 0 }] }];
@@ -18,15 +18,15 @@ function answerOf(version: number): Uint8Array {
 
 test('an answer that makes no sense is as good as none: the change is asked for again', () => {
   const clock = new SteppedClock();
-  const answers = [Uint8Array.of(1, 2, 3), null, answerOf(3)];
+  const responses = [Uint8Array.of(1, 2, 3), null, responseOf(3)];
   let sent = 0;
   const changes = new IsrChanges({
     nodeId: 1,
     clock,
     brokerEpoch: () => 5,
-    send: (version, _body, answered) => {
+    send: (version, _body, onResponse) => {
       assert.equal(version, 3);
-      answered(answers[sent++]!);
+      onResponse(responses[sent++]!);
     },
   });
   const change = {

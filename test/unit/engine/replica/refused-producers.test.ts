@@ -12,7 +12,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 function producers() {
   const clock = new SteppedClock();
   const known = new ProducerState(10);
-  const refusals = new RefusedProducers(clock);
+  const errors = new RefusedProducers(clock);
   const append = (id: number, baseSequence: number, producerEpoch = 0): Append => {
     const bytes = testBatch({ producerId: BigInt(id), producerEpoch, baseSequence });
     return new Append(
@@ -27,8 +27,8 @@ function producers() {
   return {
     clock,
     refuse: (id: number, sequence: number, code: number = errorCode.NOT_ENOUGH_REPLICAS, epoch = 0) =>
-      refusals.refused(append(id, sequence, epoch), code, known),
-    isHeldBack: (id: number, sequence: number, epoch = 0) => refusals.holdsBack(append(id, sequence, epoch), known),
+      errors.refused(append(id, sequence, epoch), code, known),
+    isHeldBack: (id: number, sequence: number, epoch = 0) => errors.holdsBack(append(id, sequence, epoch), known),
     learn: (id: number, sequence: number) => known.apply(append(id, sequence).bytes, 0),
   };
 }

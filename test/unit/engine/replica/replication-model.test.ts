@@ -63,12 +63,12 @@ class Life {
       baseSequence: 0,
     });
     const acks = random.oneIn(5) ? 1 : -1;
-    const answered = (produced: { errorCode: number; baseOffset: number } | null): void => {
+    const onResponse = (produced: { errorCode: number; baseOffset: number } | null): void => {
       if (produced?.errorCode === 0 && acks === -1) {
         this.acknowledged.push({ partition, offset: produced.baseOffset, mark });
       }
     };
-    this.cluster.produce(to, partition, records, answered, { acks, timeoutMs: 1500 });
+    this.cluster.produce(to, partition, records, onResponse, { acks, timeoutMs: 1500 });
   }
 
   async step(): Promise<void> {

@@ -288,13 +288,13 @@ test('records count as deleted when all live replicas have deleted them', async 
   for (let n = 0; n < 6; n++) await cluster.produceAndWait(1, 0, testBatch());
   await cluster.run(600);
   const deleteBefore = async (offset: number, timeoutMs: number): Promise<readonly [number, number]> => {
-    let answer: readonly [number, number] | undefined;
+    let response: readonly [number, number] | undefined;
     const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
     leader.deleteRecordsBefore(offset, timeoutMs, (code, low) => {
-      answer = [code, low];
+      response = [code, low];
     });
-    await cluster.until(() => answer !== undefined, 'an answer');
-    return answer!;
+    await cluster.until(() => response !== undefined, 'an answer');
+    return response!;
   };
   assert.deepEqual(await deleteBefore(3, 10_000), [0, 3]);
   for (const node of cluster.nodes.values()) {

@@ -17,14 +17,14 @@ test('after a kill a few replicas of a directory are recovered at a time, and al
   await cluster.restart(2);
   const node = cluster.nodes.get(2)!;
   const { replicas } = node.shards[0]!;
-  let most = 0;
+  let max = 0;
   const isInSync = (): boolean => {
-    most = Math.max(most, [...replicas.live()].filter(({ isOpen }) => !isOpen).length);
+    max = Math.max(max, [...replicas.live()].filter(({ isOpen }) => !isOpen).length);
     return cluster.controller.topics[0]!.partitions.every(({ isr }) => isr.length === 2);
   };
   await cluster.until(isInSync, 'all replicas are in sync again');
   // num.recovery.threads.per.data.dir
-  assert.equal(most, 2);
+  assert.equal(max, 2);
   assert.equal((await cluster.produceAndWait(1, 1, testBatch()))?.errorCode, 0);
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2);
 });

@@ -26,16 +26,16 @@ async function stall(load: Load, properties: ReadonlyMap<string, string> = new M
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 2, partitions: 1, properties });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   cluster.network.cut('1', '2');
-  const answers: (Produced | null)[] = [];
+  const responses: (Produced | null)[] = [];
   const batch = testBatch({ valueBytes: load.valueBytes });
   for (let producer = 0; producer < load.producers; producer++) {
     const client = cluster.newClient(1);
     for (let number = 0; number < load.requestsEach; number++) {
-      cluster.produce(1, 0, batch, (answer) => answers.push(answer), { timeoutMs, client });
+      cluster.produce(1, 0, batch, (response) => responses.push(response), { timeoutMs, client });
     }
   }
   await cluster.run(50);
-  return { cluster, answers };
+  return { cluster, responses };
 }
 
 /** Whatever else is asked of either shard is answered as ever. */
@@ -44,7 +44,7 @@ async function assertServes(cluster: ReplicaCluster, valueBytes: number): Promis
     assert.equal(await asksForVersions(cluster, client), true);
     const records = testBatch({ valueBytes });
     let produced: Produced | null | undefined;
-    cluster.produce(1, 0, records, (answer) => void (produced = answer), { acks: 1, timeoutMs, client });
+    cluster.produce(1, 0, records, (response) => void (produced = response), { acks: 1, timeoutMs, client });
     await cluster.until(() => produced !== undefined, 'acks=1 is answered', 1000);
     assert.equal(produced?.errorCode, 0);
     assert.equal((await cluster.fetchAndWait(1, 0, 0, '')).errorCode, 0);
@@ -54,21 +54,21 @@ async function assertServes(cluster: ReplicaCluster, valueBytes: number): Promis
 async function asksForVersions(cluster: ReplicaCluster, client: RpcClient): Promise<boolean> {
   const writer = new Writer();
   encodeApiVersionsRequest(writer, { clientSoftwareName: 'test', clientSoftwareVersion: '1' }, 3);
-  let answered: boolean | undefined;
-  client.send(apiKey.ApiVersions, 3, writer.toBytes(), timeoutMs, (answer) => {
-    answered = answer !== null;
+  let responded: boolean | undefined;
+  client.send(apiKey.ApiVersions, 3, writer.toBytes(), timeoutMs, (response) => {
+    responded = response !== null;
   });
-  await cluster.until(() => answered !== undefined, 'ApiVersions is answered', 1000);
-  return answered === true;
+  await cluster.until(() => responded !== undefined, 'ApiVersions is answered', 1000);
+  return responded === true;
 }
 
-async function assertAllCommitted(cluster: ReplicaCluster, answers: (Produced | null)[], load: Load): Promise<void> {
-  assert.equal(answers.length, 0, 'the follower is waited for');
+async function assertAllCommitted(cluster: ReplicaCluster, responses: (Produced | null)[], load: Load): Promise<void> {
+  assert.equal(responses.length, 0, 'the follower is waited for');
   cluster.network.mend();
   const count = load.producers * load.requestsEach;
-  await cluster.until(() => answers.length === count, 'all is answered when the follower is back');
-  assert.ok(answers.every((answer) => answer?.errorCode === 0));
-  assert.equal(new Set(answers.map((answer) => answer?.baseOffset)).size, count);
+  await cluster.until(() => responses.length === count, 'all is answered when the follower is back');
+  assert.ok(responses.every((response) => response?.errorCode === 0));
+  assert.equal(new Set(responses.map((response) => response?.baseOffset)).size, count);
 }
 
 test('after the wait each partition of a request has its own outcome', async () => {
@@ -82,11 +82,11 @@ test('after the wait each partition of a request has its own outcome', async () 
   const topicData = [{ name: clusterTopic, partitionData }];
   const writer = new Writer();
   encodeProduceRequest(writer, { acks: -1, timeoutMs, topicData }, 9);
-  const answers: ProduceResponse[] = [];
+  const results: ProduceResponse[] = [];
   for (let producer = 0; producer < 10; producer++) {
-    cluster.newClient(1).send(apiKey.Produce, 9, writer.toBytes(), timeoutMs, (answer) => {
-      assert.notEqual(answer, null);
-      answers.push(decodeProduceResponse(new Reader(answer!), 9));
+    cluster.newClient(1).send(apiKey.Produce, 9, writer.toBytes(), timeoutMs, (response) => {
+      assert.notEqual(response, null);
+      results.push(decodeProduceResponse(new Reader(response!), 9));
     });
   }
   await cluster.run(50);
@@ -96,10 +96,10 @@ test('after the wait each partition of a request has its own outcome', async () 
   cluster.controller.offset += 1;
   cluster.publish();
   await cluster.run(50);
-  assert.equal(answers.length, 0, 'the others are waited for');
+  assert.equal(results.length, 0, 'the others are waited for');
   cluster.network.mend();
-  await cluster.until(() => answers.length === 10, 'the follower is back');
-  for (const { responses } of answers) {
+  await cluster.until(() => results.length === 10, 'the follower is back');
+  for (const { responses } of results) {
     const results = responses[0]!.partitionResponses;
     assert.deepEqual(
       results.map(({ index, errorCode: code, baseOffset }) => [index, code, baseOffset > 0n]),
@@ -114,21 +114,21 @@ test('after the wait each partition of a request has its own outcome', async () 
 
 test('more requests than queued.max.requests wait for a follower, and others are served', async () => {
   const load = { producers: 8, requestsEach: 5, valueBytes: 10 };
-  const { cluster, answers } = await stall(load, new Map([['queued.max.requests', '4']]));
+  const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '4']]));
   await assertServes(cluster, 10);
-  await assertAllCommitted(cluster, answers, load);
+  await assertAllCommitted(cluster, responses, load);
 });
 
 test('more bytes than there is memory for wait for a follower, and others are served', async () => {
   const load = { producers: 50, requestsEach: 2, valueBytes: 900_000 };
-  const { cluster, answers } = await stall(load);
+  const { cluster, responses } = await stall(load);
   await assertServes(cluster, 900_000);
-  await assertAllCommitted(cluster, answers, load);
+  await assertAllCommitted(cluster, responses, load);
 });
 
 test('more requests than two shards may have under way between them wait for a follower, and others are served', async () => {
   const load = { producers: 8, requestsEach: 300, valueBytes: 10 };
-  const { cluster, answers } = await stall(load, new Map([['queued.max.requests', '5000']]));
+  const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '5000']]));
   await assertServes(cluster, 10);
-  await assertAllCommitted(cluster, answers, load);
+  await assertAllCommitted(cluster, responses, load);
 });

@@ -43,15 +43,15 @@ function partition() {
   };
   const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
   const push = (bytes: Uint8Array, verifiedAtMs: number, origin: AppendOrigin = 'client'): number => {
-    let answer = 0;
+    let response = 0;
     const sink = appendSink((_tag, code) => {
-      answer = code;
+      response = code;
     });
     const append = new Append(bytes, 0, bytes.length, -1, sink, 0);
     append.verifiedAtMs = verifiedAtMs;
     append.origin = origin;
     queue.push(append);
-    return answer;
+    return response;
   };
   return {
     target,

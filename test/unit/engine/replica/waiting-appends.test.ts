@@ -34,15 +34,15 @@ test('each append has its own time-out, whatever the time-outs of earlier ones',
 
 test('a batch that is sent again does not wait behind newer ones', () => {
   const waiting = new WaitingAppends(new SteppedClock());
-  const answered: number[] = [];
-  const sink = appendSink((endOffset) => answered.push(endOffset));
+  const responded: number[] = [];
+  const sink = appendSink((endOffset) => responded.push(endOffset));
   for (const endOffset of [110, 120, 100, 115]) {
     const append = new Append(new Uint8Array(0), 0, 0, -1, sink, endOffset);
     append.endOffset = endOffset;
     waiting.add(append);
   }
   waiting.reached(100, 0);
-  assert.deepEqual(answered, [100]);
+  assert.deepEqual(responded, [100]);
   waiting.reached(120, 0);
-  assert.deepEqual(answered, [100, 110, 115, 120]);
+  assert.deepEqual(responded, [100, 110, 115, 120]);
 });

@@ -31,10 +31,10 @@ type Mutations = readonly { readonly from: string; readonly to: string }[];
 const kind = { request: 16, completion: 17, chunk: 18 } as const;
 
 /** No schedule fails, none is cut short, and there are more than `least`. */
-function assertAllHold(context: TestContext, result: ReturnType<typeof explore>, least: number): void {
+function assertAllHold(context: TestContext, result: ReturnType<typeof explore>, min: number): void {
   const { failure, schedules, truncated, longest } = result;
   assert.equal(failure, null, `${failure?.error.message}\n${failure?.schedule.join('\n')}`);
-  assert.ok(schedules > least && truncated === 0, `${schedules} ${truncated} ${longest}`);
+  assert.ok(schedules > min && truncated === 0, `${schedules} ${truncated} ${longest}`);
   context.diagnostic(`${schedules} schedules, longest ${longest}`);
 }
 

@@ -28,12 +28,12 @@ function fixture() {
     clientId: 'raft-1',
     maxResponseBytes,
   });
-  const answers: [string, string | null][] = [];
+  const responses: [string, string | null][] = [];
   const send = (name: string, timeoutMs = 1000, api: { readonly key: number; readonly version: number } = flexible) =>
-    client.send(api.key, api.version, Buffer.from(name), timeoutMs, (answer) =>
-      answers.push([name, answer === null ? null : Buffer.from(answer).toString()]),
+    client.send(api.key, api.version, Buffer.from(name), timeoutMs, (response) =>
+      responses.push([name, response === null ? null : Buffer.from(response).toString()]),
     );
-  return { clock, transports, client, answers, send };
+  return { clock, transports, client, responses, send };
 }
 
 function frame(correlationId: number, body: string, tags = Buffer.from([0])): Buffer {
@@ -45,10 +45,10 @@ function frame(correlationId: number, body: string, tags = Buffer.from([0])): Bu
 
 describe('RpcClient', () => {
   it('gives an attempt to connect up that nobody answers, and tries again', () => {
-    const { clock, transports, answers, send } = fixture();
+    const { clock, transports, responses, send } = fixture();
     send('a', 60_000);
     clock.advance(rpcLimits.connectMs);
-    assert.deepEqual(answers, [['a', null]]);
+    assert.deepEqual(responses, [['a', null]]);
     send('b', 60_000);
     clock.advance(rpcLimits.reconnectBackoffMs);
     assert.equal(transports.length, 2);
@@ -56,11 +56,11 @@ describe('RpcClient', () => {
     // A connection that stands is no attempt any more.
     clock.advance(rpcLimits.connectMs);
     assert.equal(transports[1]!.takeFrames().length, 1);
-    assert.equal(answers.length, 1);
+    assert.equal(responses.length, 1);
   });
 
   it('connects with the first request, sends what waited, and pipelines', () => {
-    const { transports, answers, send } = fixture();
+    const { transports, responses, send } = fixture();
     assert.equal(transports.length, 0);
     send('a');
     send('b');
@@ -80,7 +80,7 @@ describe('RpcClient', () => {
       [0, 1, 2],
     );
     transport.receive(Buffer.concat([frame(0, 'A'), frame(1, 'B', Buffer.from([1, 5, 2, 7, 7])), frame(2, '')]));
-    assert.deepEqual(answers, [
+    assert.deepEqual(responses, [
       ['a', 'A'],
       ['b', 'B'],
       ['c', ''],
@@ -90,13 +90,13 @@ describe('RpcClient', () => {
 
   it('takes frames however the stream is cut', () => {
     for (const cut of [1, 3, 4, 5, 9]) {
-      const { transports, answers, send } = fixture();
+      const { transports, responses, send } = fixture();
       send('a');
       send('b');
       transports[0]!.connected();
       const bytes = Buffer.concat([frame(0, 'A'.repeat(100)), frame(1, 'B')]);
       for (let at = 0; at < bytes.length; at += cut) transports[0]!.receive(bytes.subarray(at, at + cut));
-      assert.deepEqual(answers, [
+      assert.deepEqual(responses, [
         ['a', 'A'.repeat(100)],
         ['b', 'B'],
       ]);
@@ -104,7 +104,7 @@ describe('RpcClient', () => {
   });
 
   it('says at once that a refused connection answers nothing, and waits longer and longer before the next', () => {
-    const { clock, transports, answers, send } = fixture();
+    const { clock, transports, responses, send } = fixture();
     const gaps: number[] = [];
     let lastMs = 0;
     for (let round = 0; round < 8; round++) {
@@ -113,14 +113,14 @@ describe('RpcClient', () => {
       gaps.push(clock.monotonicMs() - lastMs);
       lastMs = clock.monotonicMs();
       transports[round]!.events.closed(new Error('refused'));
-      assert.deepEqual(answers.at(-1), [`r${round}`, null]);
+      assert.deepEqual(responses.at(-1), [`r${round}`, null]);
     }
     const max = rpcLimits.reconnectBackoffMaxMs;
     assert.deepEqual(gaps, [0, 1, 50, 100, 200, 400, 800, max]);
   });
 
   it('forgets its failures with the first answer', () => {
-    const { clock, transports, answers, send } = fixture();
+    const { clock, transports, responses, send } = fixture();
     send('a');
     transports[0]!.events.closed(undefined);
     send('b');
@@ -134,7 +134,7 @@ describe('RpcClient', () => {
     send('d');
     clock.advance(1);
     assert.equal(transports.length, 4);
-    assert.deepEqual(answers, [
+    assert.deepEqual(responses, [
       ['a', null],
       ['b', null],
       ['c', 'C'],
@@ -155,17 +155,17 @@ describe('RpcClient', () => {
   });
 
   it('gives up after the time-out, also while it connects or waits to, and drops the connection', () => {
-    const { clock, transports, answers, send } = fixture();
+    const { clock, transports, responses, send } = fixture();
     send('a', 100);
     send('b', 5000);
     clock.advance(99);
-    assert.deepEqual(answers, []);
+    assert.deepEqual(responses, []);
     clock.advance(1);
-    assert.deepEqual(answers, [['a', null]]);
+    assert.deepEqual(responses, [['a', null]]);
     transports[0]!.connected();
     send('c', 100);
     clock.advance(100);
-    assert.deepEqual(answers, [
+    assert.deepEqual(responses, [
       ['a', null],
       ['b', null],
       ['c', null],
@@ -173,7 +173,7 @@ describe('RpcClient', () => {
     assert.ok(transports[0]!.isDestroyed);
     transports[0]!.receive(frame(0, 'late'));
     transports[0]!.events.closed(undefined);
-    assert.equal(answers.length, 3);
+    assert.equal(responses.length, 3);
   });
 
   it('ends a connection whose answers are too large, too small, or to nothing that was asked', () => {
@@ -182,38 +182,38 @@ describe('RpcClient', () => {
     const negative = Buffer.alloc(4, 0xff);
     const cases = [tooLarge, negative, Buffer.from([0, 0, 0, 3]), frame(7, 'x'), frame(0, '', Buffer.alloc(0))];
     for (const bytes of cases) {
-      const { transports, answers, send } = fixture();
+      const { transports, responses, send } = fixture();
       send('a');
       transports[0]!.connected();
       transports[0]!.receive(bytes);
-      assert.deepEqual(answers, [['a', null]]);
+      assert.deepEqual(responses, [['a', null]]);
       assert.ok(transports[0]!.isDestroyed);
     }
-    const { transports, answers, send } = fixture();
+    const { transports, responses, send } = fixture();
     send('a', 1000, plain);
     transports[0]!.connected();
     transports[0]!.receive(frame(0, '', Buffer.alloc(0)));
-    assert.deepEqual(answers, [['a', '']]);
+    assert.deepEqual(responses, [['a', '']]);
   });
 
   it('holds no more requests than its limit', () => {
-    const { clock, answers, send } = fixture();
+    const { clock, responses, send } = fixture();
     for (let n = 0; n < rpcLimits.pendingRequests; n++) send(`${n}`);
     send('one too many');
-    assert.deepEqual(answers, []);
+    assert.deepEqual(responses, []);
     clock.advance(0);
-    assert.deepEqual(answers, [['one too many', null]]);
+    assert.deepEqual(responses, [['one too many', null]]);
   });
 
   it('answers what is under way, and what comes after, with null when it is closed', () => {
-    const { clock, transports, client, answers, send } = fixture();
+    const { clock, transports, client, responses, send } = fixture();
     send('a');
     transports[0]!.connected();
     send('b');
     client.close();
     send('c');
     clock.advance(0);
-    assert.deepEqual(answers, [
+    assert.deepEqual(responses, [
       ['a', null],
       ['b', null],
       ['c', null],
@@ -253,8 +253,8 @@ describe('RpcClient over sockets', () => {
     t.after(() => client.close());
     const ask = (body: string): Promise<string | null> =>
       new Promise((resolve) => {
-        client.send(flexible.key, flexible.version, Buffer.from(body), 10_000, (answer) =>
-          resolve(answer === null ? null : Buffer.from(answer).toString()),
+        client.send(flexible.key, flexible.version, Buffer.from(body), 10_000, (response) =>
+          resolve(response === null ? null : Buffer.from(response).toString()),
         );
       });
     assert.equal(await ask('one'), 'one');

@@ -54,10 +54,10 @@ test('each question is audited, also one whose decision was kept', () => {
   authorizer.apply({ all: true, set: [], removed: [] });
   const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
   for (let i = 0; i < 2; i++) access.allows('Read', 'Group', 'readers');
-  const question = { principal: 'User:ann', host: '10.0.0.1', operation: 'Read', resource: 'Group', name: 'readers' };
+  const request = { principal: 'User:ann', host: '10.0.0.1', operation: 'Read', resource: 'Group', name: 'readers' };
   assert.deepEqual(audited, [
-    { ...question, isAllowed: false },
-    { ...question, isAllowed: false },
+    { ...request, isAllowed: false },
+    { ...request, isAllowed: false },
   ]);
 });
 

@@ -4,15 +4,15 @@ import { ConfigError } from '../../../../engine/metadata/config/types.ts';
 import { principalRules } from '../../../../engine/security/principal-mapping.ts';
 
 test('a client that gets no name is refused with the reason', () => {
-  const refusals: readonly (readonly [rules: string, reason: RegExp])[] = [
+  const errors: readonly (readonly [rules: string, reason: RegExp])[] = [
     ['RULE:CN=bob/bob/', /^no rule of ssl.principal.mapping.rules matches$/],
     ['RULE:CN=.*/$1/,DEFAULT', /^the replacement \$1 in .* names no group: 1$/],
     ['RULE:CN=(.*)/$/,DEFAULT', /^the replacement \$ in .* has a \$ without a group$/],
     ['RULE:CN=(a+)+b/$1/,DEFAULT', /^the pattern CN=\(a\+\)\+b in .* takes too long for it$/],
   ];
-  for (const [rules, reason] of refusals) {
+  for (const [rules, reason] of errors) {
     const mapped = principalRules(rules).nameOf(`CN=${'a'.repeat(100)}`);
-    assert.match('refusal' in mapped ? mapped.refusal : mapped.name, reason);
+    assert.match('error' in mapped ? mapped.error : mapped.name, reason);
   }
 });
 

@@ -5,7 +5,7 @@ import type { AccessRule } from '../../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../../engine/security/acl-codes.ts';
 import { askerAt, RuleIndex } from '../../../../engine/security/rule-index.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
-import { randomQuestion, randomRule } from '../../../support/samples/random-rules.ts';
+import { randomRequest, randomRule } from '../../../support/samples/random-rules.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 18);
@@ -66,7 +66,7 @@ test(`CVE-2024-27309: after adding and removing, rules are enforced as a plain l
       index.delete(id);
       list.delete(id);
     }
-    const { user, host, operation, resourceType, name } = randomQuestion(random);
+    const { user, host, operation, resourceType, name } = randomRequest(random);
     if (name === null) continue;
     const principal = `User:${user}`;
     const expected = naive(list.values(), principal, host, operation, resourceType, name);

@@ -36,7 +36,7 @@ function fetch(partition: number, offset: number, isolationLevel: number, partit
 async function fetched(group: ShardGroup, client: FakeClient, request: Uint8Array): Promise<PartitionData> {
   client.send(request);
   await group.settle();
-  return decodeFetchResponse(new Reader(client.answers()[0]!, 5), version).responses[0]!.partitions[0]!;
+  return decodeFetchResponse(new Reader(client.respondsTo()[0]!, 5), version).responses[0]!.partitions[0]!;
 }
 
 test('who reads what is committed is told of the aborted transactions among it, on each shard', async () => {

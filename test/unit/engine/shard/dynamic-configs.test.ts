@@ -171,7 +171,7 @@ function askedByTransactions(asked: Set<string>): void {
 }
 
 /** How clients log in at a broker, and the broker at others, before and after each change. */
-async function askedByLogIns(asked: Set<string>): Promise<void> {
+async function askedByLogins(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'sasl.enabled.mechanisms': 'PLAIN',
@@ -227,7 +227,7 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   await askedByCleaner(asked);
   await askedByTier(asked);
   askedByTransactions(asked);
-  await askedByLogIns(asked);
+  await askedByLogins(asked);
   const values = new AskedValues(state.values, asked);
   tlsSettings(textsOf(values));
   consumerGroupConfig({ effective: { values } } as unknown as ShardConfig, undefined);

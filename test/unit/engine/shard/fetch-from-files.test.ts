@@ -55,22 +55,22 @@ async function filledGroup(t: TestContext, shards: number, replicas = [1]): Prom
   const producer = group.connect(0);
   for (let value = 0; value < 10; value++) {
     producer.send(produce(value, 1));
-    await answerTo(group, producer);
+    await responseTo(group, producer);
   }
   return group;
 }
 
 /** Real files take their time. */
-async function answerTo(group: ShardGroup, client: FakeClient): Promise<Uint8Array> {
+async function responseTo(group: ShardGroup, client: FakeClient): Promise<Uint8Array> {
   for (;;) {
     await group.settle();
-    const [answer] = client.answers();
-    if (answer !== undefined) return answer;
+    const [response] = client.respondsTo();
+    if (response !== undefined) return response;
   }
 }
 
-const recordsIn = (answer: Uint8Array): (Uint8Array | null)[] =>
-  decodeFetchResponse(new Reader(answer, 5), versions.fetch).responses[0]!.partitions.map(({ records }) => records);
+const recordsIn = (response: Uint8Array): (Uint8Array | null)[] =>
+  decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions.map(({ records }) => records);
 
 test('what is sent from files and what is sent from memory are the same, in one answer too', async (t) => {
   for (const shards of [1, 2]) {
@@ -79,12 +79,12 @@ test('what is sent from files and what is sent from memory are the same, in one 
     const client = group.connect(0, new FileClient());
     for (const offset of [0, 3, 8, 9]) {
       plain.send(fetch(offset));
-      const expected = await answerTo(group, plain);
+      const expected = await responseTo(group, plain);
       const before = client.fileBytes;
       client.send(fetch(offset));
-      const answer = await answerTo(group, client);
-      assert.deepEqual(answer, expected);
-      const records = recordsIn(answer).reduce((sum, one) => sum + one!.length, 0);
+      const response = await responseTo(group, client);
+      assert.deepEqual(response, expected);
+      const records = recordsIn(response).reduce((sum, one) => sum + one!.length, 0);
       const fromFiles = client.fileBytes - before;
       assert.equal(fromFiles, records);
     }
@@ -95,7 +95,7 @@ test('a reader that takes its time holds no memory, and gets what was there when
   const group = await filledGroup(t, 1);
   const client = group.connect(0, new FileClient());
   client.send(fetch(0));
-  const expected = await answerTo(group, client);
+  const expected = await responseTo(group, client);
   const heldBytes = () => group.shards[0]!.stats().arena.usedBytesByClass[arenaClass.fetch];
   const before = heldBytes();
   client.holdsWrites = true;
@@ -104,9 +104,9 @@ test('a reader that takes its time holds no memory, and gets what was there when
   assert.equal(heldBytes(), before);
   const producer = group.connect(0);
   producer.send(produce(50));
-  await answerTo(group, producer);
+  await responseTo(group, producer);
   client.release();
-  assert.deepEqual(recordsIn(await answerTo(group, client)), recordsIn(expected));
+  assert.deepEqual(recordsIn(await responseTo(group, client)), recordsIn(expected));
 });
 
 test('another shard keeps its files lent until they are sent, or the reader is gone', async (t) => {
@@ -130,7 +130,7 @@ test('a follower that is far behind is sent what is committed from files, and al
   const copy = async (offset: number): Promise<{ readonly offsets: number[]; readonly isFromFiles: boolean }> => {
     const before = follower.fileBytes;
     follower.send(fetch(offset, 2));
-    const walk = new BatchWalk(recordsIn(await answerTo(group, follower))[0]!);
+    const walk = new BatchWalk(recordsIn(await responseTo(group, follower))[0]!);
     const offsets: number[] = [];
     while (walk.next()) offsets.push(batchBaseOffset(walk.bytes, walk.at));
     return { offsets, isFromFiles: follower.fileBytes > before };
@@ -147,7 +147,7 @@ test('a follower that takes no bytes at all gets the first batch, committed or n
   const follower = group.connect(0, new FileClient());
   for (const offset of [0, 1]) {
     follower.send(fetch(offset, 2, 0));
-    const walk = new BatchWalk(recordsIn(await answerTo(group, follower))[0]!);
+    const walk = new BatchWalk(recordsIn(await responseTo(group, follower))[0]!);
     assert.ok(walk.next());
     assert.equal(batchBaseOffset(walk.bytes, walk.at), offset);
   }

@@ -7,16 +7,16 @@ import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const partitions = 4400;
 
-interface Answers {
+interface Responses {
   readonly errors: number[];
   readonly offsets: number[];
 }
 
-async function touchAll(group: ShardGroup, from: number, to: number): Promise<Answers> {
-  const answers: Answers = { errors: [], offsets: [] };
+async function touchAll(group: ShardGroup, from: number, to: number): Promise<Responses> {
+  const responses: Responses = { errors: [], offsets: [] };
   const sink = appendSink((_tag, code, baseOffset) => {
-    answers.errors.push(code);
-    answers.offsets.push(baseOffset);
+    responses.errors.push(code);
+    responses.offsets.push(baseOffset);
   });
   const { replicas } = group.shards[0]!;
   const { topics } = group.metadata;
@@ -31,8 +31,8 @@ async function touchAll(group: ShardGroup, from: number, to: number): Promise<An
     );
   }
   await group.settle();
-  assert.deepEqual(new Set(answers.errors), new Set([0]));
-  return answers;
+  assert.deepEqual(new Set(responses.errors), new Set([0]));
+  return responses;
 }
 
 async function pass(group: ShardGroup, ms: number): Promise<void> {

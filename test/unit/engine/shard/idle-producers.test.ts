@@ -31,11 +31,11 @@ function connect(group: ShardGroup): FakeClient {
   return group.connect(0, client);
 }
 
-async function assertAnswered(group: ShardGroup, client: FakeClient): Promise<void> {
+async function assertResponded(group: ShardGroup, client: FakeClient): Promise<void> {
   await group.settle();
-  const [answer] = client.answers();
-  assert.notEqual(answer, undefined, 'the request is not answered');
-  const { responses } = decodeProduceResponse(new Reader(answer!, 5), version);
+  const [response] = client.respondsTo();
+  assert.notEqual(response, undefined, 'the request is not answered');
+  const { responses } = decodeProduceResponse(new Reader(response!, 5), version);
   for (const one of responses[0]!.partitionResponses) assert.equal(one.errorCode, errorCode.NONE);
 }
 
@@ -47,7 +47,7 @@ test('producers that have gone quiet hold no memory', async () => {
     const client = connect(group);
     for (let sent = 0; sent < 5; sent++) {
       client.send(request);
-      await assertAnswered(group, client);
+      await assertResponded(group, client);
     }
   }
   assert.equal(group.shards[0]!.stats().arena.heldCounts, before);
@@ -62,10 +62,10 @@ test('those whose last request waited for the one before hold none either', asyn
   client.send(requestFrame(1, versions.fetch, 1, writer.toBytes()));
   client.send(produce(group, 100_000));
   await group.settle();
-  assert.equal(client.answers().length, 0);
+  assert.equal(client.respondsTo().length, 0);
   group.clock.advance(500);
   await group.settle();
-  assert.equal(client.answers().length, 2);
+  assert.equal(client.respondsTo().length, 2);
   assert.equal(group.shards[0]!.stats().arena.heldCounts, before);
 });
 
@@ -79,7 +79,7 @@ test('while half-sent requests hold all memory of a shard, others send theirs, t
   const client = connect(group);
   for (const partitions of [[0], [1], [0, 1]]) {
     client.send(produce(group, 100_000, partitions));
-    await assertAnswered(group, client);
+    await assertResponded(group, client);
   }
 });
 
@@ -92,7 +92,7 @@ test('while half-sent requests hold all memory of a shard, records are fetched o
   };
   const producer = connect(group);
   producer.send(produce(group, 100_000));
-  await assertAnswered(group, producer);
+  await assertResponded(group, producer);
   // These wait with lists that lie in the memory of their own shard.
   for (const partition of [0, 1]) connect(group).send(fetch(new Map([[partition, 1]]), 60_000));
   await group.settle();
@@ -103,7 +103,7 @@ test('while half-sent requests hold all memory of a shard, records are fetched o
   for (const partition of [0, 1]) {
     consumer.send(fetch(new Map([[partition, 0]]), 500));
     await group.settle();
-    assert.equal(consumer.answers().length, 1, `partition ${partition}`);
+    assert.equal(consumer.respondsTo().length, 1, `partition ${partition}`);
   }
 });
 
@@ -128,6 +128,6 @@ test('who stops in the middle of a request larger than any chunk keeps others fr
     sentBytes += client.sendWhileRead(request.subarray(sentBytes), 100_000);
   }
   assert.equal(sentBytes, request.length);
-  await assertAnswered(group, client);
+  await assertResponded(group, client);
   assert.equal(stopped.isDestroyed, true);
 });

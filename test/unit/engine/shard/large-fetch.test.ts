@@ -37,18 +37,18 @@ test('more partitions of another shard than a list has room for are fetched, and
   const consumer = group.connect(0);
   consumer.send(fetchAll());
   await group.settle();
-  assert.deepEqual(consumer.answers(), []);
+  assert.deepEqual(consumer.respondsTo(), []);
   const last = [partitions - 2, partitions - 1];
   const producer = group.connect(0);
   for (const partition of last) producer.send(produceTo(partition, group.clock.wallMs()));
   await group.settle();
-  const [answer] = consumer.answers();
-  assert.ok(answer !== undefined, 'no answer');
-  const answered = decodeFetchResponse(new Reader(answer, 5), fetchVersion).responses[0]!.partitions;
-  assert.equal(answered.length, partitions);
-  assert.ok(answered.every(({ errorCode }) => errorCode === 0));
+  const [response] = consumer.respondsTo();
+  assert.ok(response !== undefined, 'no answer');
+  const responded = decodeFetchResponse(new Reader(response, 5), fetchVersion).responses[0]!.partitions;
+  assert.equal(responded.length, partitions);
+  assert.ok(responded.every(({ errorCode }) => errorCode === 0));
   assert.ok(
-    answered.some(({ partitionIndex, highWatermark }) => highWatermark === 1n && last.includes(partitionIndex)),
+    responded.some(({ partitionIndex, highWatermark }) => highWatermark === 1n && last.includes(partitionIndex)),
   );
   for (const shard of group.shards) {
     const { fetchCalls, fetchGuests } = shard.stats();

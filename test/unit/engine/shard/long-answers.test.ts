@@ -43,33 +43,33 @@ afterEach(() => {
 });
 
 /** The answer as it is made in one turn. */
-async function wholeAnswer(group: ShardGroup, request: Uint8Array): Promise<Uint8Array> {
+async function wholeResponse(group: ShardGroup, request: Uint8Array): Promise<Uint8Array> {
   const client = group.connect(0);
   client.send(request);
   await group.settle();
-  const [answer] = client.answers();
-  return answer!;
+  const [response] = client.respondsTo();
+  return response!;
 }
 
 /** Runs the shard until each client has its answers, and counts the turns. `between` runs in each turn. */
-async function answersOf(group: ShardGroup, clients: readonly FakeClient[], between: (turn: number) => unknown) {
-  const answered = clients.map((client) => ({ client, answers: [] as Uint8Array[], turns: 0 }));
-  for (let turn = 0; answered.some(({ answers }) => answers.length === 0); turn++) {
+async function responsesOf(group: ShardGroup, clients: readonly FakeClient[], between: (turn: number) => unknown) {
+  const responded = clients.map((client) => ({ client, responses: [] as Uint8Array[], turns: 0 }));
+  for (let turn = 0; responded.some(({ responses }) => responses.length === 0); turn++) {
     assert.ok(turn < 10_000, 'there is an answer');
     await group.settle();
-    for (const one of answered) {
-      one.answers.push(...one.client.answers());
-      if (one.answers.length === 0) one.turns = turn;
+    for (const one of responded) {
+      one.responses.push(...one.client.respondsTo());
+      if (one.responses.length === 0) one.turns = turn;
     }
     await between(turn);
     group.clock.fireDue();
   }
-  return answered;
+  return responded;
 }
 
-function described(answer: Uint8Array): MetadataResponse {
+function described(response: Uint8Array): MetadataResponse {
   // Correlation id, no tagged fields.
-  return decodeMetadataResponse(new Reader(answer, 5), version);
+  return decodeMetadataResponse(new Reader(response, 5), version);
 }
 
 function listTopics(): Uint8Array {
@@ -116,21 +116,21 @@ test('an answer about very many partitions is made over many turns, between whic
   const group = new ShardGroup(1, topics);
   for (const [what, request] of Object.entries(requests)) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
-    const whole = await wholeAnswer(group, request);
+    const whole = await wholeResponse(group, request);
     assert.ok(whole.length > 10 * topics.length, `${what} has ${whole.length} bytes`);
     bounds.describedAtOnce = 16;
     const [asking, other] = [group.connect(0), group.connect(0)];
     asking.send(Buffer.concat([request, hello]));
-    const [answered] = await answersOf(group, [asking], async () => {
+    const [responded] = await responsesOf(group, [asking], async () => {
       other.send(hello);
       await group.settle();
-      assert.equal(other.answers().length, 1);
+      assert.equal(other.respondsTo().length, 1);
     });
-    const { answers, turns } = answered!;
+    const { responses, turns } = responded!;
     assert.ok(turns > 3, `${what} took ${turns} turns`);
-    assert.deepEqual(Buffer.from(answers[0]!), Buffer.from(whole));
+    assert.deepEqual(Buffer.from(responses[0]!), Buffer.from(whole));
     // The next request on the same connection waited for it.
-    assert.equal(answers.length, 2);
+    assert.equal(responses.length, 2);
   }
 });
 
@@ -141,7 +141,7 @@ test('a long answer describes each topic as it is when its turn comes', async ()
   const asking = group.connect(0);
   asking.send(describeTopics());
   const remove = (name: string): void => metadata.removeTopic(metadata.topics.findByNameString(name), 1);
-  const [answered] = await answersOf(group, [asking], (turn) => {
+  const [responded] = await responsesOf(group, [asking], (turn) => {
     if (turn === 1) {
       remove('topic-0');
       remove('topic-150');
@@ -151,13 +151,13 @@ test('a long answer describes each topic as it is when its turn comes', async ()
     // Some partitions of this topic are already described.
     if (turn === 12) remove('topic-20');
   });
-  const answer = described(answered!.answers[0]!);
+  const response = described(responded!.responses[0]!);
   const expected = topics.map(({ name }) => name).filter((name) => name !== 'topic-150');
   assert.deepEqual(
-    answer.topics.map(({ name }) => name),
+    response.topics.map(({ name }) => name),
     [...expected, 'new'],
   );
-  const { length } = answer.topics[20]!.partitions;
+  const { length } = response.topics[20]!.partitions;
   assert.ok(length > 0 && length < 300 && length % 16 === 0, `${length} partitions`);
 });
 
@@ -166,15 +166,15 @@ test('long answers are made one after the other, and those for closed connection
   // One answer has not begun when its connection closes, the other has.
   for (const request of [describeTopics(), describeLogDirs()]) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
-    const whole = await wholeAnswer(group, request);
+    const whole = await wholeResponse(group, request);
     bounds.describedAtOnce = 16;
     const [first, gone, second, third] = Array.from({ length: 4 }, () => group.connect(0));
     for (const client of [first!, gone!, second!, third!]) client.send(request);
-    const answered = await answersOf(group, [second!, third!], (turn) => {
+    const responded = await responsesOf(group, [second!, third!], (turn) => {
       if (turn === 5) for (const client of [first!, gone!]) client.close();
     });
-    for (const { answers } of answered) assert.deepEqual(Buffer.from(answers[0]!), Buffer.from(whole));
-    assert.ok(answered[1]!.turns > answered[0]!.turns + 20);
-    assert.deepEqual([first!.answers().length, gone!.answers().length], [0, 0]);
+    for (const { responses } of responded) assert.deepEqual(Buffer.from(responses[0]!), Buffer.from(whole));
+    assert.ok(responded[1]!.turns > responded[0]!.turns + 20);
+    assert.deepEqual([first!.respondsTo().length, gone!.respondsTo().length], [0, 0]);
   }
 });

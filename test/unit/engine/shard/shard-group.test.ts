@@ -57,16 +57,16 @@ function fetch(correlationId: number, offsets: ReadonlyMap<number, number>, opti
   return fetchFrame(request, fetchVersion, correlationId);
 }
 
-function produced(answer: Uint8Array): ProduceResponse['responses'][number]['partitionResponses'] {
-  return decodeProduceResponse(new Reader(answer, 5), produceVersion).responses[0]!.partitionResponses;
+function produced(response: Uint8Array): ProduceResponse['responses'][number]['partitionResponses'] {
+  return decodeProduceResponse(new Reader(response, 5), produceVersion).responses[0]!.partitionResponses;
 }
 
-function fetched(answer: Uint8Array): FetchResponse['responses'][number]['partitions'] {
-  return decodeFetchResponse(new Reader(answer, 5), fetchVersion).responses[0]?.partitions ?? [];
+function fetched(response: Uint8Array): FetchResponse['responses'][number]['partitions'] {
+  return decodeFetchResponse(new Reader(response, 5), fetchVersion).responses[0]?.partitions ?? [];
 }
 
-function correlationIds(answers: readonly Uint8Array[]): number[] {
-  return answers.map((answer) => new DataView(answer.buffer, answer.byteOffset).getInt32(0));
+function correlationIds(responses: readonly Uint8Array[]): number[] {
+  return responses.map((response) => new DataView(response.buffer, response.byteOffset).getInt32(0));
 }
 
 async function fill(group: ShardGroup, client: FakeClient, counts: readonly number[]): Promise<void> {
@@ -77,7 +77,7 @@ async function fill(group: ShardGroup, client: FakeClient, counts: readonly numb
   client.send(produce(0, records));
   await group.settle();
   assert.deepEqual(
-    produced(client.answers()[0]!).map((partition) => partition.errorCode),
+    produced(client.respondsTo()[0]!).map((partition) => partition.errorCode),
     counts.map(() => 0),
   );
 }
@@ -90,10 +90,10 @@ test('a produce to partitions of every shard is appended and answered in one rep
   client.send(produce(1, records));
   client.send(produce(2, records));
   await group.settle();
-  const answers = client.answers();
-  assert.deepEqual(correlationIds(answers), [1, 2]);
-  for (const [index, answer] of answers.entries()) {
-    const partitions = produced(answer);
+  const responses = client.respondsTo();
+  assert.deepEqual(correlationIds(responses), [1, 2]);
+  for (const [index, response] of responses.entries()) {
+    const partitions = produced(response);
     assert.deepEqual(
       partitions.map(({ index: partition, errorCode: code, baseOffset }) => [partition, code, baseOffset]),
       Array.from({ length: 8 }, (_, partition) => [partition, 0, BigInt(index * 2)]),
@@ -108,9 +108,9 @@ test('requests cut at every byte are the same requests', async () => {
   client.send(produce(1, oneRecordEach([0, 3], nowMs)), 1);
   client.send(fetch(2, fromStart(0, 3)), 1);
   await group.settle();
-  const answers = client.answers();
-  assert.deepEqual(correlationIds(answers), [1, 2]);
-  assert.ok(fetched(answers[1]!).every(({ records }) => records !== null && records.length > 61));
+  const responses = client.respondsTo();
+  assert.deepEqual(correlationIds(responses), [1, 2]);
+  assert.ok(fetched(responses[1]!).every(({ records }) => records !== null && records.length > 61));
 });
 
 test('each partition answers for itself: an error of one is none of the others', async () => {
@@ -127,7 +127,7 @@ test('each partition answers for itself: an error of one is none of the others',
   client.send(produce(1, records));
   await group.settle();
   assert.deepEqual(
-    produced(client.answers()[0]!).map((partition) => partition.errorCode),
+    produced(client.respondsTo()[0]!).map((partition) => partition.errorCode),
     [0, errorCode.CORRUPT_MESSAGE, 0, errorCode.UNKNOWN_TOPIC_OR_PARTITION],
   );
 });
@@ -139,7 +139,7 @@ test('acks=0 gets no reply, and a failure of it closes the connection', async ()
   client.send(produce(1, oneRecordEach([0, 1], nowMs), 0));
   client.send(fetch(2, fromStart(0, 1)));
   await group.settle();
-  assert.deepEqual(correlationIds(client.answers()), [2]);
+  assert.deepEqual(correlationIds(client.respondsTo()), [2]);
   client.send(produce(3, oneRecordEach([77], nowMs), 0));
   await group.settle();
   assert.equal(client.isDestroyed, true);
@@ -150,21 +150,21 @@ test('what waits for replicas on a shard that dies is answered, for its outcome 
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
   // Of some the shard was told that they wait, and of others nothing yet.
-  const requests = 2 * limits.unansweredWaitsPerPeer + 1;
+  const requests = 2 * limits.pendingWaitsPerPeer + 1;
   for (let id = 0; id < requests; id++) {
     client.send(produce(id, oneRecordEach([0, 1, 2, 3], nowMs)));
   }
   await group.settle();
-  assert.deepEqual(client.answers(), []);
+  assert.deepEqual(client.respondsTo(), []);
   group.memory.renew(1);
   group.shards[0]!.renewLink(group.memory.link(0, 1));
   // Those on its own shard wait until their time is over.
   group.clock.advance(1000);
   await group.settle();
-  const answers = client.answers();
-  assert.equal(answers.length, requests);
-  for (const answer of answers) {
-    for (const result of produced(answer)) {
+  const responses = client.respondsTo();
+  assert.equal(responses.length, requests);
+  for (const response of responses) {
+    for (const result of produced(response)) {
       assert.deepEqual([result.errorCode, result.baseOffset], [errorCode.REQUEST_TIMED_OUT, -1n]);
     }
   }
@@ -178,13 +178,13 @@ test('a fetch waits for min_bytes over several shards, and is answered when they
   const offsets = new Map(Array.from({ length: 8 }, (_, partition) => [partition, 1]));
   consumer.send(fetch(5, offsets, { minBytes: 400, maxWaitMs: 10_000 }));
   await group.settle();
-  assert.deepEqual(consumer.answers(), []);
+  assert.deepEqual(consumer.respondsTo(), []);
   await fill(group, producer, [1, 1]);
-  assert.deepEqual(consumer.answers(), [], 'not enough yet');
+  assert.deepEqual(consumer.respondsTo(), [], 'not enough yet');
   await fill(group, producer, [1, 1, 1, 1, 1, 1]);
-  const answers = consumer.answers();
-  assert.equal(answers.length, 1);
-  const bytes = fetched(answers[0]!).reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
+  const responses = consumer.respondsTo();
+  assert.equal(responses.length, 1);
+  const bytes = fetched(responses[0]!).reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
   assert.ok(bytes >= 400, `${bytes} bytes`);
 });
 
@@ -195,12 +195,12 @@ test('a fetch that gets nothing is answered when its time is up', async () => {
   await group.settle();
   group.clock.advance(299);
   await group.settle();
-  assert.deepEqual(consumer.answers(), []);
+  assert.deepEqual(consumer.respondsTo(), []);
   group.clock.advance(1);
   await group.settle();
-  const [answer] = consumer.answers();
+  const [response] = consumer.respondsTo();
   assert.deepEqual(
-    fetched(answer!).map((partition) => partition.errorCode),
+    fetched(response!).map((partition) => partition.errorCode),
     [0, 0, 0],
   );
 });
@@ -219,9 +219,9 @@ test('an offset out of range is answered at once', async () => {
     ),
   );
   await group.settle();
-  const [answer] = consumer.answers();
+  const [response] = consumer.respondsTo();
   assert.deepEqual(
-    fetched(answer!).map((partition) => partition.errorCode),
+    fetched(response!).map((partition) => partition.errorCode),
     [0, errorCode.OFFSET_OUT_OF_RANGE],
   );
 });
@@ -232,12 +232,12 @@ test('max_bytes is dealt out in the order of the request, and the first batch is
   await fill(group, client, [40, 40, 40, 40]);
   client.send(fetch(1, fromStart(0, 1, 2, 3), { maxBytes: 5000 }));
   await group.settle();
-  const sizes = fetched(client.answers()[0]!).map(({ records }) => records?.length ?? 0);
+  const sizes = fetched(client.respondsTo()[0]!).map(({ records }) => records?.length ?? 0);
   assert.ok(sizes[0]! > 2000 && sizes[1]! > 2000, `${sizes}`);
   assert.deepEqual(sizes.slice(2), [0, 0]);
   client.send(fetch(2, fromStart(1, 0), { maxBytes: 10 }));
   await group.settle();
-  const small = fetched(client.answers()[0]!).map(({ records }) => records?.length ?? 0);
+  const small = fetched(client.respondsTo()[0]!).map(({ records }) => records?.length ?? 0);
   assert.ok(small[0]! > 2000, 'one batch at least');
   assert.equal(small[1], 0);
 });
@@ -251,9 +251,9 @@ test('who takes no bytes of a partition gets its first batch all the same', asyn
     for (const partition of [0, 1]) {
       client.send(fetch(1, fromStart(partition), { partitionMaxBytes: 0 }));
       await group.settle();
-      const [answer] = client.answers();
-      assert.ok(answer !== undefined, `partition ${partition} by shard ${shard}: no answer`);
-      assert.ok((fetched(answer)[0]?.records?.length ?? 0) > 0);
+      const [response] = client.respondsTo();
+      assert.ok(response !== undefined, `partition ${partition} by shard ${shard}: no answer`);
+      assert.ok((fetched(response)[0]?.records?.length ?? 0) > 0);
     }
   }
 });
@@ -272,7 +272,7 @@ test('a connection that goes while its fetch waits leaves nothing behind', async
   const consumer = group.connect(1);
   consumer.send(fetch(2, fromStart(0, 1, 2, 3)));
   await group.settle();
-  assert.equal(fetched(consumer.answers()[0]!).length, 4);
+  assert.equal(fetched(consumer.respondsTo()[0]!).length, 4);
 });
 
 test('a peer that does not read stops being served, and nobody else does', async () => {
@@ -292,7 +292,7 @@ test('a peer that does not read stops being served, and nobody else does', async
   assert.ok(deaf.unsentBytes() < 32 << 20, `${deaf.unsentBytes()} bytes are queued`);
   other.send(fetch(9, fromStart(0)));
   await group.settle();
-  assert.deepEqual(correlationIds(other.answers()), [9]);
+  assert.deepEqual(correlationIds(other.respondsTo()), [9]);
   deaf.release();
   await group.settle();
   assert.equal(deaf.isPaused, false);

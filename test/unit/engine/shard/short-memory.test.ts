@@ -37,7 +37,7 @@ function fetchFrame(random: SeededRandom): Uint8Array {
 class PatientClient extends FakeClient {
   override isNative = true;
   asked = 0;
-  answered = 0;
+  responded = 0;
   private rest: Uint8Array = new Uint8Array(0);
 
   ask(frame: Uint8Array, firstBytes: number): void {
@@ -56,8 +56,8 @@ class PatientClient extends FakeClient {
   }
 
   get isDone(): boolean {
-    this.answered += this.answers().length;
-    return this.rest.length === 0 && this.answered === this.asked;
+    this.responded += this.respondsTo().length;
+    return this.rest.length === 0 && this.responded === this.asked;
   }
 }
 

@@ -31,7 +31,7 @@ async function filledGroup(): Promise<ShardGroup> {
     producer.send(produceFrame({ acks: -1, timeoutMs: 1000, topicData }, versions.produce));
     await group.settle();
   }
-  assert.equal(producer.answers().length, topic.partitions);
+  assert.equal(producer.respondsTo().length, topic.partitions);
   producer.close();
   return group;
 }
@@ -49,8 +49,8 @@ async function deafConsumers(group: ShardGroup, count: number): Promise<FakeClie
 }
 
 function recordsBytes(client: FakeClient): number[] {
-  return client.answers().map((answer) => {
-    const { responses } = decodeFetchResponse(new Reader(answer, 5), versions.fetch);
+  return client.respondsTo().map((response) => {
+    const { responses } = decodeFetchResponse(new Reader(response, 5), versions.fetch);
     const partitions = responses.flatMap((response) => response.partitions);
     assert.ok(partitions.every((partition) => partition.errorCode === errorCode.NONE));
     return partitions.reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
@@ -79,7 +79,7 @@ test('consumers that do not read are let go when others find no memory, and foll
   const follower = group.connect(0);
   follower.send(fetchOf(7));
   await group.settle();
-  assert.equal(follower.answers().length, 1);
+  assert.equal(follower.respondsTo().length, 1);
   let bytes: number | undefined;
   for (let second = 0; second < 60 && bytes === undefined; second++) {
     group.clock.advance(1000);

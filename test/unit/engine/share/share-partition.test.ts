@@ -191,7 +191,7 @@ interface Known {
 }
 
 /** Random steps of members and leaders, beside a model with one object for each record. */
-class Course {
+class Scenario {
   private readonly random: SeededRandom;
   private readonly queue: Queue;
   private readonly stored = new Stored();
@@ -319,7 +319,7 @@ class Course {
 
 test('in random courses no record is locked twice, lost, early or delivered too often', () => {
   for (let seed = 1; seed <= byLength(60, 5_000); seed++) {
-    assert.doesNotThrow(() => new Course(seed).run(), `seed ${seed}`);
+    assert.doesNotThrow(() => new Scenario(seed).run(), `seed ${seed}`);
   }
 });
 

@@ -182,11 +182,11 @@ test('a client continues with its identity after the time-out of its transaction
       host.pass(70_000);
       assert.equal(stateOf(host, 'a'), 'CompleteAbort');
       const ask = () => (way === 'end' ? end(host, producer, false) : init(host, 'a', producer));
-      const answer = ask();
-      const next = following(producer, answer);
+      const response = ask();
+      const next = following(producer, response);
       assert.equal(next.epoch, lastEpoch === 0 ? 1 : 0);
       assert.equal(next.producerId === producer.producerId, lastEpoch === 0);
-      assert.deepEqual(ask(), answer, 'the answer was lost, and the client asks again');
+      assert.deepEqual(ask(), response, 'the answer was lost, and the client asks again');
       assert.equal(add(host, next), 0);
       assert.equal(end(host, next, true)?.errorCode, 0);
       assert.equal(init(host, 'a', producer)?.errorCode, errorCode.PRODUCER_FENCED);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describedCourse } from '../../../../gateway/console/history/routes.ts';
+import { describedScenario } from '../../../../gateway/console/history/routes.ts';
 import { TopicHistory, type TopicState } from '../../../../gateway/console/history/topic-history.ts';
 
 const everyMs = 30_000;
@@ -22,31 +22,31 @@ test('the course of a topic shows rates, lags and changes of leaders', () => {
   ];
   for (const [index, each] of orders.entries())
     history.note(index * everyMs, new Map(each === null ? [other] : [other, ['orders', each]]));
-  const course = describedCourse(history.of('orders'), new Set(['billing']));
-  assert.deepEqual(course.written, [null, null, 10, 0, 1]);
-  assert.deepEqual(course.groups, [{ name: 'billing', behind: [null, 0, 300, 100, null] }]);
+  const scenario = describedScenario(history.of('orders'), new Set(['billing']));
+  assert.deepEqual(scenario.written, [null, null, 10, 0, 1]);
+  assert.deepEqual(scenario.groups, [{ name: 'billing', behind: [null, 0, 300, 100, null] }]);
   assert.deepEqual(
-    course.nodes.map(({ node }) => node),
+    scenario.nodes.map(({ node }) => node),
     [-1, 1, 2, 3],
   );
-  assert.deepEqual(course.nodes[0]!.leads, [0, 0, 0, 1, 0]);
-  assert.deepEqual(course.changes, [
+  assert.deepEqual(scenario.nodes[0]!.leads, [0, 0, 0, 1, 0]);
+  assert.deepEqual(scenario.changes, [
     { atMs: 3 * everyMs, partition: 1, from: 2, to: -1 },
     { atMs: 4 * everyMs, partition: 1, from: -1, to: 3 },
   ]);
-  assert.deepEqual(describedCourse(history.of('unknown'), new Set()).atMs, []);
+  assert.deepEqual(describedScenario(history.of('unknown'), new Set()).atMs, []);
 });
 
 test('a topic that was created again does not write backwards', () => {
   const history = new TopicHistory();
   for (const [index, written] of [1000, 0, 30].entries())
     history.note(index * everyMs, new Map([['a', state(written)]]));
-  assert.deepEqual(describedCourse(history.of('a'), new Set()).written, [null, 0, 1]);
+  assert.deepEqual(describedScenario(history.of('a'), new Set()).written, [null, 0, 1]);
 });
 
 test('with very many busy topics the memory has a limit, and the hours stay', () => {
-  const mostValues = 20_000;
-  const history = new TopicHistory({ mostValues });
+  const maxValues = 20_000;
+  const history = new TopicHistory({ maxValues });
   const moments = 3000;
   const topics = 50;
   for (let moment = 0; moment < moments; moment++) {
@@ -54,11 +54,11 @@ test('with very many busy topics the memory has a limit, and the hours stay', ()
     history.note(moment * everyMs, new Map([...states, ['quiet', state(5)]]));
   }
   const { atMs, written } = history.of('topic-7')!;
-  assert.ok(atMs.length * topics < 1.5 * mostValues, `${atMs.length} moments are kept`);
+  assert.ok(atMs.length * topics < 1.5 * maxValues, `${atMs.length} moments are kept`);
   assert.ok(atMs.at(-1)! - atMs[0]! > 11 * 3_600_000, 'the oldest are there, though coarser');
   assert.equal(atMs.at(-1)! - atMs.at(-2)!, everyMs, 'the newest are as fine as before');
   assert.equal(written[0], (atMs[0]! / everyMs) * 30);
-  const rates = describedCourse(history.of('topic-7'), new Set()).written.slice(1);
+  const rates = describedScenario(history.of('topic-7'), new Set()).written.slice(1);
   assert.deepEqual(new Set(rates), new Set([1]), 'rates are right between moments that were joined, too');
   assert.equal(history.of('quiet')!.written[0], 5, 'what did not change is not forgotten');
 });

@@ -11,7 +11,7 @@ test('the history goes on while a node is away', async () => {
   const awayPort = await freePort();
   let isAway = false;
   let end = 0n;
-  const answers: Partial<Record<number, () => object>> = {
+  const responses: Partial<Record<number, () => object>> = {
     [apiKey.Metadata]: () => ({
       // The cluster may name a dead node for a while.
       brokers: [
@@ -45,7 +45,7 @@ test('the history goes on while a node is away', async () => {
       return { groups: [{ groupId: 'billing', topics: [{ name: 'orders', partitions }] }] };
     },
   };
-  const script: Script = ({ key }) => answers[key]?.() ?? null;
+  const script: Script = ({ key }) => responses[key]?.() ?? null;
   await using broker = await ScriptedBroker.listen(script);
   const history = new TopicHistory();
   const problems: unknown[] = [];

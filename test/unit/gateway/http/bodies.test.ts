@@ -20,14 +20,14 @@ const readers: readonly [what: string, read: (call: Call) => Promise<unknown>][]
 
 for (const [what, read] of readers) {
   test(`${what} that arrive at the same time have a limit together`, async () => {
-    const answer = makeApplication({
+    const respond = makeApplication({
       groups: [
         {
           contentType: 'application/json',
           routes: [{ method: 'POST', path: '/', summary: '', handle: async (call) => ({ got: await read(call) }) }],
         },
       ],
-      mostBodyBytes: 100,
+      maxBodyBytes: 100,
       failed: (error) => assert.fail(String(error)),
     });
     const ends = Promise.withResolvers<void>();
@@ -42,7 +42,7 @@ for (const [what, read] of readers) {
         },
       });
     const post = async (content: string | ReadableStream<Uint8Array>) =>
-      (await answer(new Request('http://localhost/', { method: 'POST', body: content, duplex: 'half' }))).status;
+      (await respond(new Request('http://localhost/', { method: 'POST', body: content, duplex: 'half' }))).status;
     const waiting = Array.from({ length: 8 }, () => post(body()));
     assert.equal(await post(object(90)), 503);
     ends.resolve();

@@ -35,9 +35,9 @@ test('one user cannot take all memory for request bodies', () => {
   const [first, refused] = [callerOf('first'), callerOf('first')];
   bodies.of(first)(50);
   assert.throws(() => bodies.of(refused)(1), { code: 503 });
-  refused.answered();
+  refused.onResponse();
   bodies.of(callerOf('second'))(25);
-  first.answered();
+  first.onResponse();
   bodies.of(callerOf('first'))(30);
 });
 

@@ -6,9 +6,9 @@ import { listen } from '../../../../gateway/http/server.ts';
 /** Node's `fetch` sets some of these headers itself. */
 function statusOf(port: number, method: string, headers: Record<string, string>): Promise<number> {
   return new Promise((resolve, reject) => {
-    const sent = request({ host: '127.0.0.1', port, method, headers }, (answer) => {
-      answer.resume();
-      resolve(answer.statusCode!);
+    const sent = request({ host: '127.0.0.1', port, method, headers }, (response) => {
+      response.resume();
+      resolve(response.statusCode!);
     });
     sent.once('error', reject);
     sent.end();

@@ -36,9 +36,9 @@ const routes: Route[] = [
     caller: () => ({ user: null, mayChange: true, logsOut: null }),
   }),
 ];
-const answer = makeApplication({
+const respond = makeApplication({
   groups: [{ contentType: 'application/json', routes }],
-  mostBodyBytes: 10_000,
+  maxBodyBytes: 10_000,
   failed: (error) => assert.fail(String(error)),
 });
 
@@ -93,8 +93,8 @@ async function statusOf(route: Route, body: Uint8Array | string, contentType = '
   const sent = new Proxy(request, {
     get: (_, name) => (name === 'method' ? route.method : Reflect.get(request, name, request)),
   });
-  const answered = await answer(sent);
-  return { status: answered.status, text: await answered.text() };
+  const responded = await respond(sent);
+  return { status: responded.status, text: await responded.text() };
 }
 
 const withBodies = routes.flatMap((route) => (route.body === undefined ? [] : [{ ...route, body: route.body }]));

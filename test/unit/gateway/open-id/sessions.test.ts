@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
-import type { LogInChecks, OpenIdTokens } from '../../../../gateway/open-id/provider.ts';
+import type { AuthenticationChecks, OpenIdTokens } from '../../../../gateway/open-id/provider.ts';
 import { OpenIdSessions } from '../../../../gateway/open-id/sessions.ts';
 
 const minute = 60_000;
@@ -21,8 +21,12 @@ const issue = (): OpenIdTokens => {
 };
 
 const provider = {
-  newChecks: async (): Promise<LogInChecks> => ({ state: `state-${begun++}`, nonce: 'nonce', verifier: 'secret' }),
-  logInPage: async ({ state }: LogInChecks) => new URL(`https://login.example/?state=${state}`),
+  newChecks: async (): Promise<AuthenticationChecks> => ({
+    state: `state-${begun++}`,
+    nonce: 'nonce',
+    verifier: 'secret',
+  }),
+  loginPage: async ({ state }: AuthenticationChecks) => new URL(`https://login.example/?state=${state}`),
   tokensFor: async () => issue(),
   revoke: async (token: string) => void revoked.push(token),
   renewed: async () => {
@@ -40,13 +44,13 @@ beforeEach(() => {
   sessions = new OpenIdSessions(provider, () => nowMs);
 });
 
-async function logIn(next = '/'): Promise<{ session: string; next: string }> {
+async function login(next = '/'): Promise<{ session: string; next: string }> {
   const { state } = await sessions.begin(next, returnTo);
   return sessions.finish(new URLSearchParams({ state, code: 'c' }), state);
 }
 
 test('a browser that comes back from the provider gets a session, and the page that it wanted', async () => {
-  const { session, next } = await logIn('/#topics');
+  const { session, next } = await login('/#topics');
   assert.equal(next, '/#topics');
   assert.equal(await sessions.tokenOf(session), 'token-1');
   assert.equal(await sessions.tokenOf('other'), null);
@@ -57,25 +61,25 @@ test('a browser that comes back from the provider gets a session, and the page t
 
 test('a log-in counts once, for ten minutes, and in the browser where it began', async () => {
   const { state } = await sessions.begin('/', returnTo);
-  const answer = new URLSearchParams({ state, code: 'c' });
-  await assert.rejects(sessions.finish(answer, undefined), /began in another browser/);
+  const response = new URLSearchParams({ state, code: 'c' });
+  await assert.rejects(sessions.finish(response, undefined), /began in another browser/);
   await assert.rejects(sessions.finish(new URLSearchParams(), undefined), /this log-in has ended/);
-  await sessions.finish(answer, state);
-  await assert.rejects(sessions.finish(answer, state), /this log-in has ended/);
+  await sessions.finish(response, state);
+  await assert.rejects(sessions.finish(response, state), /this log-in has ended/);
   const late = await sessions.begin('/', returnTo);
   nowMs += 11 * minute;
   await assert.rejects(sessions.finish(new URLSearchParams({ state: late.state }), late.state), /has ended/);
 });
 
 test('a token is renewed shortly before it ends, once for all requests', async () => {
-  const { session } = await logIn();
+  const { session } = await login();
   nowMs += 9.75 * minute;
   const tokens = await Promise.all([1, 2, 3].map(() => sessions.tokenOf(session)));
   assert.deepEqual(tokens, ['token-2', 'token-2', 'token-2']);
 });
 
 test('while the provider is away, the old token counts until it ends', async () => {
-  const { session } = await logIn();
+  const { session } = await login();
   isReachable = false;
   nowMs += 9.75 * minute;
   assert.equal(await sessions.tokenOf(session), 'token-1');
@@ -84,9 +88,9 @@ test('while the provider is away, the old token counts until it ends', async () 
 });
 
 test('a session ends with its token if the provider gives no way to renew it, and after half a day without use', async () => {
-  const { session: used } = await logIn();
+  const { session: used } = await login();
   isRenewable = false;
-  const { session } = await logIn();
+  const { session } = await login();
   nowMs += 10 * minute;
   assert.equal(await sessions.tokenOf(session), null);
   nowMs += 13 * 60 * minute;
@@ -94,11 +98,11 @@ test('a session ends with its token if the provider gives no way to renew it, an
 });
 
 test('sessions have a limit, and the one that was unused longest ends first', async () => {
-  const { session: first } = await logIn();
-  const { session: second } = await logIn();
-  for (let index = 0; index < 1998; index++) await logIn();
+  const { session: first } = await login();
+  const { session: second } = await login();
+  for (let index = 0; index < 1998; index++) await login();
   assert.equal(await sessions.tokenOf(first), 'token-1');
-  await logIn();
+  await login();
   assert.equal(await sessions.tokenOf(second), null);
   assert.equal(await sessions.tokenOf(first), 'token-1');
 });
@@ -112,6 +116,6 @@ test('the logins of one address, and the sessions of one user, end none of other
   const { state } = await sessions.begin('/', returnTo, '192.0.2.1');
   for (let index = 0; index < 1001; index++) await sessions.begin('/', returnTo, '192.0.2.2');
   const { session } = await sessions.finish(new URLSearchParams({ state, code: 'c' }), state);
-  for (let index = 0; index < 2001; index++) await logIn();
+  for (let index = 0; index < 2001; index++) await login();
   assert.equal(await sessions.tokenOf(session), 'token-1');
 });

@@ -10,7 +10,7 @@ import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
 const reader = new SchemaReader();
 /** A tenth of what a registry allows. */
-const mostSteps = 200_000;
+const maxSteps = 200_000;
 
 function parse(schemaType: SchemaType, schema: object): ParsedSchema {
   const text = JSON.stringify(schema);
@@ -23,7 +23,7 @@ function isRefused(error: unknown): boolean {
 
 function compared(now: object, then: object): string[] {
   const older = [{ version: 1, parsed: parse('JSON', then) }];
-  return incompatibilities('BACKWARD', parse('JSON', now), older, new Steps(mostSteps));
+  return incompatibilities('BACKWARD', parse('JSON', now), older, new Steps(maxSteps));
 }
 
 /** Each definition has two alternatives, which are both the next one. */
@@ -76,7 +76,7 @@ test('an Avro union of very many records is refused, and not compared with each 
   const union = (name: string) =>
     Array.from({ length: 3000 }, (_, index) => ({ type: 'record', name: `${name}${index}`, fields: [] }));
   assert.throws(
-    () => parse('AVRO', union('a')).unreadable(parse('AVRO', union('b')), new Steps(mostSteps)),
+    () => parse('AVRO', union('a')).unreadable(parse('AVRO', union('b')), new Steps(maxSteps)),
     TooManySteps,
   );
 });

@@ -15,9 +15,9 @@ export function registryWith(longWork: LongWork = elsewhere) {
   const longTasks: SchemaTask[] = [];
   const log: SchemaLog = {
     write: async (decide) => {
-      const { records, answer } = decide();
+      const { records, response } = decide();
       for (const each of records) state.apply(each);
-      return answer;
+      return response;
     },
   };
   const registry = new Registry(state, log, (task) => {
@@ -38,14 +38,14 @@ export async function elsewhere(task: SchemaTask): Promise<readonly string[]> {
 /** The routes of such a registry. `ask` returns the answer's JSON. */
 export function registryOverHttp() {
   const { registry } = registryWith();
-  const answer = makeApplication({
+  const respond = makeApplication({
     groups: [{ routes: registryRoutes(async () => registry), contentType: 'application/json' }],
-    mostBodyBytes: 1000,
+    maxBodyBytes: 1000,
     failed: (error) => assert.fail(String(error)),
   });
   const ask = async (method: string, path: string, body?: object): Promise<unknown> => {
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const text = await (await answer(new Request(`http://registry${path}`, { method, ...sent }))).text();
+    const text = await (await respond(new Request(`http://registry${path}`, { method, ...sent }))).text();
     return text === '' ? undefined : JSON.parse(text);
   };
   /** The code of a refusal; undefined if the request was accepted. */

@@ -64,8 +64,8 @@ export class ProtobufPairs {
     return items[this.random.below(items.length)]!;
   }
 
-  private some<Item>(most: number, make: () => Item): Item[] {
-    return Array.from({ length: this.random.below(most + 1) }, make);
+  private some<Item>(max: number, make: () => Item): Item[] {
+    return Array.from({ length: this.random.below(max + 1) }, make);
   }
 
   private message(name: string, level: number): Message {

@@ -25,8 +25,8 @@ const parse = ({ schema, references }: Sample) => {
 test('Protobuf schemas can follow each other where they can in Confluent’s registry', () => {
   const pairs = new ProtobufPairs(new SeededRandom(1));
   assert.equal(verdicts.length, 5000);
-  const most = byLength(1000, verdicts.length);
-  for (const [index, verdict] of [...verdicts.slice(0, most)].entries()) {
+  const max = byLength(1000, verdicts.length);
+  for (const [index, verdict] of [...verdicts.slice(0, max)].entries()) {
     const { before, after } = pairs.next();
     const reasons = parse(after).unreadable(parse(before));
     const place = `pair ${index}: ${JSON.stringify({ before, after, reasons })}`;

@@ -6,9 +6,9 @@ import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { registryWith } from './memory-registry.ts';
 
 test('the types of schemas, which tell nothing of a cluster, need no log-in', async () => {
-  const answer = makeApplication({
+  const respond = makeApplication({
     groups: [{ routes: registryRoutes(async () => registryWith().registry), contentType: 'application/json' }],
-    mostBodyBytes: 1000,
+    maxBodyBytes: 1000,
     door: {
       ...openDoor,
       admit: async (route) => {
@@ -17,7 +17,7 @@ test('the types of schemas, which tell nothing of a cluster, need no log-in', as
     },
     failed: (error) => assert.fail(String(error)),
   });
-  const statusOf = async (path: string) => (await answer(new Request(`http://registry${path}`))).status;
+  const statusOf = async (path: string) => (await respond(new Request(`http://registry${path}`))).status;
   assert.equal(await statusOf('/schemas/types'), 200);
   assert.equal(await statusOf('/subjects'), 401);
 });

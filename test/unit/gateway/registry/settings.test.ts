@@ -37,7 +37,7 @@ test('a change of settings keeps the others, and null takes one back', async () 
 });
 
 test('settings that are invalid, or that the registry does not carry out, are refused', async () => {
-  const refusals: [object, number][] = [
+  const errors: [object, number][] = [
     [{ normalize: 'yes' }, 400],
     [{ compatibility: 'SOME' }, 42203],
     [{ compatibilityPolicy: 'LOGICAL' }, 42203],
@@ -45,7 +45,7 @@ test('settings that are invalid, or that the registry does not carry out, are re
     [{ aliasForDeks: 'a' }, 42205],
     [{ defaultRuleSet: { domainRules: [{ name: 'r', type: 'CEL', mode: 'UPGRADE' }] } }, 42210],
   ];
-  for (const [body, code] of refusals) assert.equal(await codeOf('PUT', '/config/s', body), code, JSON.stringify(body));
+  for (const [body, code] of errors) assert.equal(await codeOf('PUT', '/config/s', body), code, JSON.stringify(body));
   assert.equal(await codeOf('PUT', '/config/__EMPTY', {}), 42208);
   assert.equal(await codeOf('PUT', '/config/s', { validateRules: false, aliasForDeks: null }), undefined);
 });
@@ -54,10 +54,10 @@ test('with validateFields, fields must not have names that the metadata reserves
   const reserving = (names: string) => ({ properties: { 'confluent:reserved': names } });
   await ask('PUT', '/config', { validateFields: true });
   const first = { schema: record(f, g), metadata: reserving('h, f') };
-  const refusal = (await ask('POST', '/subjects/s/versions', first)) as { error_code: number; message: string };
-  assert.equal(refusal.error_code, 409);
+  const error = (await ask('POST', '/subjects/s/versions', first)) as { error_code: number; message: string };
+  assert.equal(error.error_code, 409);
   assert.match(
-    refusal.message,
+    error.message,
     /conflicts with the reserved field f\.,.*validateFields: 'true', compatibility: 'BACKWARD'/,
   );
   assert.equal(await codeOf('POST', '/subjects/s/versions', { ...first, metadata: reserving('h') }), undefined);

@@ -64,8 +64,8 @@ test('an import keeps numbers and ids, and changes no schema that has the id alr
   assert.deepEqual(await ask('GET', '/subjects/s/versions'), [3, 5]);
   assert.equal(await codeOf('POST', '/subjects/t/versions', { ...first, schema: '"int"' }), 42205);
   // The answers of one registry can be sent to another.
-  const answer = (await ask('GET', '/subjects/s/versions/3')) as object;
-  assert.equal(await codeOf('POST', '/subjects/copy/versions', answer), undefined);
+  const response = (await ask('GET', '/subjects/s/versions/3')) as object;
+  assert.equal(await codeOf('POST', '/subjects/copy/versions', response), undefined);
   await ask('PUT', '/mode', { mode: 'READWRITE' });
   assert.equal(await codeOf('POST', '/subjects/s/versions', { ...first, schema: '"int"' }), 42205);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { answersInOrder } from '../../../../gateway/rest/v3/answers-in-order.ts';
+import { responsesInOrder } from '../../../../gateway/rest/v3/answers-in-order.ts';
 
 /** Work whose answers come when the test says so. */
 function workOf(count: number) {
@@ -17,7 +17,7 @@ function workOf(count: number) {
   const begin = async () => {
     const work = Promise.withResolvers<number>();
     begun.push(work);
-    return { answer: work.promise, size: 10 };
+    return { response: work.promise, size: 10 };
   };
   return { items: items(), begin, begun, isRead: () => isRead };
 }
@@ -29,8 +29,8 @@ async function rest(): Promise<void> {
 
 test('items begin without waiting for answers, which come in the order of the items', async () => {
   const { items, begin, begun } = workOf(5);
-  const answers = answersInOrder(items, begin, { mostItems: 3, mostSize: 1000 });
-  const first = answers.next();
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
+  const first = responses.next();
   await rest();
   assert.equal(begun.length, 3);
   begun[1]!.resolve(1);
@@ -39,20 +39,20 @@ test('items begin without waiting for answers, which come in the order of the it
   assert.equal(begun.length, 3);
   begun[0]!.resolve(0);
   assert.deepEqual((await first).value, [0, 1, 2]);
-  const next = answers.next();
+  const next = responses.next();
   await rest();
   assert.equal(begun.length, 5);
   begun[3]!.resolve(3);
   assert.deepEqual((await next).value, [3]);
   begun[4]!.resolve(4);
-  assert.deepEqual((await answers.next()).value, [4]);
-  assert.equal((await answers.next()).done, true);
+  assert.deepEqual((await responses.next()).value, [4]);
+  assert.equal((await responses.next()).done, true);
 });
 
 test('items that are large together wait for each other', async () => {
   const { items, begin, begun } = workOf(5);
-  const answers = answersInOrder(items, begin, { mostItems: 3, mostSize: 15 });
-  const first = answers.next();
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 15 });
+  const first = responses.next();
   await rest();
   assert.equal(begun.length, 2);
   begun[0]!.resolve(0);
@@ -63,13 +63,13 @@ test('items that are large together wait for each other', async () => {
 
 test('an error comes after the answers before it, and ends the work', async () => {
   const { items, begin, begun, isRead } = workOf(9);
-  const answers = answersInOrder(items, begin, { mostItems: 3, mostSize: 1000 });
-  const first = answers.next();
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
+  const first = responses.next();
   await rest();
   begun[1]!.reject(new Error('broken'));
   begun[0]!.resolve(0);
   assert.deepEqual((await first).value, [0]);
-  await assert.rejects(answers.next(), /broken/);
+  await assert.rejects(responses.next(), /broken/);
   await rest();
   assert.ok(isRead());
   assert.ok(begun.length < 9);

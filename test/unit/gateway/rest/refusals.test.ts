@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KafkaError, NoAnswer } from '../../../../client/errors.ts';
+import { KafkaError, NoResponse } from '../../../../client/errors.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import type { HttpError } from '../../../../gateway/http/http-error.ts';
 import { object, text } from '../../../../gateway/http/shapes.ts';
 import { bytesOfBase64 } from '../../../../gateway/rest/embedded.ts';
-import { refusalOf, refusalOfV3 } from '../../../../gateway/rest/errors.ts';
+import { errorOf, errorOfV3 } from '../../../../gateway/rest/errors.ts';
 
 test('errors of the cluster have the codes of the REST proxy', () => {
-  const codeOf = (code: number) => refusalOf(new KafkaError(code, 'a topic'))?.code;
+  const codeOf = (code: number) => errorOf(new KafkaError(code, 'a topic'))?.code;
   assert.equal(codeOf(errorCode.MESSAGE_TOO_LARGE), 413);
   assert.equal(codeOf(errorCode.THROTTLING_QUOTA_EXCEEDED), 42901);
   assert.equal(codeOf(errorCode.TOPIC_AUTHORIZATION_FAILED), 40301);
   assert.equal(codeOf(errorCode.NOT_LEADER_OR_FOLLOWER), 50003);
   assert.equal(codeOf(errorCode.INVALID_TOPIC_EXCEPTION), 40002);
-  assert.equal(refusalOf(new NoAnswer('timeout', 'late'))?.code, 50003);
-  assert.equal(refusalOf(new Error('a mistake of ours')), undefined);
+  assert.equal(errorOf(new NoResponse('timeout', 'late'))?.code, 50003);
+  assert.equal(errorOf(new Error('a mistake of ours')), undefined);
 });
 
 test('version 3 answers to a missing field as to one of a wrong type', () => {
   for (const body of [{}, { name: 5 }]) {
     assert.throws(
       () => object({ name: text }).read(body, 'the body'),
-      (error: HttpError) => (refusalOfV3(error) ?? error).code === 400,
+      (error: HttpError) => (errorOfV3(error) ?? error).code === 400,
     );
   }
 });

@@ -10,7 +10,7 @@ const member = (memberId: string, generation: number): GroupMember => {
 function commit(checker: OneOwnerAPartition, by: GroupMember, outcome: CommitOutcome = 'acknowledged'): void {
   const sent = { member: by, offsets: new Map([[1, 7]]), sentMs: 0 };
   checker.commitSent(sent);
-  checker.commitAnswered(sent, outcome);
+  checker.onCommitResponse(sent, outcome);
 }
 
 test('the earlier owner of a partition commits nothing more for it', () => {

@@ -36,11 +36,11 @@ test('an API whose handler would not run its check is found', () => {
   const decodes = decoded(() => {});
   const checked = onCluster('Alter');
   assert.match(lackOfCheck({ handler: decodes })!, /has no check of its permission/);
-  assert.match(lackOfCheck({ authorise: checked, handler: forwards })!, /a check that its handler does not run/);
-  assert.match(lackOfCheck({ authorise: 'atController', handler: decodes })!, /is not forwarded/);
-  assert.equal(lackOfCheck({ authorise: checked, handler: decodes }), null);
-  assert.equal(lackOfCheck({ authorise: nothing, handler: forwards }), null);
-  assert.equal(lackOfCheck({ authorise: 'atController', handler: forwards }), null);
+  assert.match(lackOfCheck({ authorize: checked, handler: forwards })!, /a check that its handler does not run/);
+  assert.match(lackOfCheck({ authorize: 'atController', handler: decodes })!, /is not forwarded/);
+  assert.equal(lackOfCheck({ authorize: checked, handler: decodes }), null);
+  assert.equal(lackOfCheck({ authorize: nothing, handler: forwards }), null);
+  assert.equal(lackOfCheck({ authorize: 'atController', handler: forwards }), null);
 });
 
 test("each private API has one row, and a key for metrics that is none of Kafka's", () => {

@@ -39,5 +39,5 @@ test('what came of each file of tests: well, wrong, broken off, and ended badly 
   for (const [name, counts] of Object.entries(expected)) assert.partialDeepStrictEqual(found[path(name)], counts, name);
   assert.match(stdout, /✔ well/);
   assert.match(stdout, /failing tests:[\s\S]*✖ wrong/);
-  if (process.platform === 'linux') assert.ok(outcomes.some(({ processorSeconds }) => processorSeconds > 0));
+  if (process.platform === 'linux') assert.ok(outcomes.some(({ cpuSeconds }) => cpuSeconds > 0));
 });

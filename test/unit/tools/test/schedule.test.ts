@@ -5,9 +5,7 @@ import { Schedule } from '../../../../tools/test/schedule.ts';
 
 /** Wall time and processor time. */
 function costs(rows: Readonly<Record<string, readonly [number, number]>>): FileCosts {
-  return new Map(
-    Object.entries(rows).map(([file, [wallSeconds, processorSeconds]]) => [file, { wallSeconds, processorSeconds }]),
-  );
+  return new Map(Object.entries(rows).map(([file, [wallSeconds, cpuSeconds]]) => [file, { wallSeconds, cpuSeconds }]));
 }
 
 test('the longest files start first, and those that nobody knows at last', () => {

@@ -5,7 +5,7 @@ import { chanceFailures, filesToRunAgain, totals } from '../../../../tools/test/
 
 function outcome(file: string, passed: number, ...failures: string[]): Outcome {
   const counts: Counts = { tests: passed + failures.length, suites: 0, passed, cancelled: 0, skipped: 0, todo: 0 };
-  return { file, counts, wallSeconds: 0, processorSeconds: 0, failures };
+  return { file, counts, wallSeconds: 0, cpuSeconds: 0, failures };
 }
 
 test('a few files that failed are run again, and many are not', () => {

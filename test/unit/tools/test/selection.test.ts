@@ -8,9 +8,7 @@ import { alwaysShort, expectedMinutes, filesNeedingPrograms, selectFiles } from 
 
 /** The same wall and processor time for each file. */
 function costs(rows: Readonly<Record<string, number>>): FileCosts {
-  return new Map(
-    Object.entries(rows).map(([file, seconds]) => [file, { wallSeconds: seconds, processorSeconds: seconds }]),
-  );
+  return new Map(Object.entries(rows).map(([file, seconds]) => [file, { wallSeconds: seconds, cpuSeconds: seconds }]));
 }
 
 test('the short run takes what needs only Node, the cheapest first, until five minutes on two processors are full', () => {

@@ -24,8 +24,8 @@ const out = new ValidationResult();
 const codecs = [0, 1, 2, 3, 4] as const;
 
 async function deep(task: ValidateDeepTask): Promise<CompletedBatch> {
-  const answer = await pool.run(task, { filename: join(jobs, 'validate-deep.ts') });
-  return answer as CompletedBatch;
+  const response = await pool.run(task, { filename: join(jobs, 'validate-deep.ts') });
+  return response as CompletedBatch;
 }
 
 function shared(batch: Uint8Array): Uint8Array {
@@ -109,7 +109,7 @@ test('more than may be inflated at all is too large', async () => {
     batch.writeInt32BE(batch.length - 12, 8);
     view.setBatchAttributes(batch, 0, codec);
     view.sealBatch(batch, 0, checksum);
-    const { errorCode: answer, reason } = await deep({ batch, config: validationConfig(), nowMs });
-    assert.equal(answer, errorCode.MESSAGE_TOO_LARGE, reason);
+    const { errorCode: response, reason } = await deep({ batch, config: validationConfig(), nowMs });
+    assert.equal(response, errorCode.MESSAGE_TOO_LARGE, reason);
   }
 });

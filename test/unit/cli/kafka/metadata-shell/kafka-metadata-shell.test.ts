@@ -9,11 +9,11 @@ import { MetadataBatchWriter } from '../../../../../engine/quorum/raft-records.t
 import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { runOurs } from '../../../../support/apache/same-command.ts';
 import { makeTempDir, tempDirFor } from '../../../../support/nodes/temp-dir.ts';
-import { storyTopic, writeMetadataStory } from '../../../../support/samples/metadata-story.ts';
+import { scenarioTopic, writeMetadataScenario } from '../../../../support/samples/metadata-story.ts';
 
 const segment = (offset: number) => `${String(offset).padStart(20, '0')}.log`;
 const log = join(makeTempDir('millrace-shell-'), segment(0));
-before(() => writeMetadataStory(log));
+before(() => writeMetadataScenario(log));
 
 async function shell(file: string, ...command: string[]): Promise<string> {
   const { code, stdout, stderr } = await runOurs(run, ['-s', file, ...command]);
@@ -27,7 +27,7 @@ test('the paths of older shells lead to the same state, and the root does not li
   const data = JSON.parse(await shell(log, 'cat', '/topics/foo/1/data')) as object;
   assert.deepEqual(data, {
     partitionId: 1,
-    topicId: storyTopic.id,
+    topicId: scenarioTopic.id,
     replicas: [1, 2, 3],
     isr: [1, 2],
     removingReplicas: [3],
@@ -37,8 +37,8 @@ test('the paths of older shells lead to the same state, and the root does not li
     partitionEpoch: 7,
   });
   const table = {
-    [`/topicIds/${storyTopic.id}/name`]: 'foo',
-    '/topics/foo/id': storyTopic.id,
+    [`/topicIds/${scenarioTopic.id}/name`]: 'foo',
+    '/topics/foo/id': scenarioTopic.id,
     '/brokers/1/isFenced': 'false',
     '/brokers/2/inControlledShutdown': 'true',
     '/configs/topic/foo/retention.ms': '1000',

@@ -61,7 +61,7 @@ export function drawCluster(random: SeededRandom, shape: DrawnShape): WeighedClu
   const partitions: WeighedPartition[] = [];
   for (let topic = 0; partitions.length < shape.partitions; topic++) {
     const factor = [1, 2, 3, 3, 3][random.below(5)];
-    const [size, traffic] = [1e8, 1e5].map((least) => least * shape.spread ** fraction(random));
+    const [size, traffic] = [1e8, 1e5].map((min) => min * shape.spread ** fraction(random));
     const readers = random.below(4);
     for (let index = random.below(24); index >= 0; index--) {
       const replicas = new Set<number>();

@@ -6,7 +6,7 @@ import { balanceAlways } from '../../../../../cli/millrace/balance/always.ts';
 import { sumOf } from '../../../../../cli/millrace/balance/model.ts';
 import { RunStopped } from '../../../../../cli/millrace/balance/mover.ts';
 import { balanceOnce, type RunSettings } from '../../../../../cli/millrace/balance/once.ts';
-import { NoAnswer } from '../../../../../client/errors.ts';
+import { NoResponse } from '../../../../../client/errors.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { broker, drawCluster, partition, usualGoals, worstDistance } from './clusters.ts';
@@ -23,7 +23,7 @@ function runOf(more: Partial<RunSettings> = {}) {
   const settings = {
     ...usualGoals,
     bytesPerSecond: 1e7,
-    slowestAnswerMs: 1000,
+    slowestResponseMs: 1000,
     sampleMs: 10_000,
     signal: abort.signal,
     say,
@@ -68,7 +68,7 @@ test('the estimate goes by the real speed where that is below the throttle', asy
 
 test('slow answers lower the throttle, which comes back when they are over', async () => {
   const cluster = lopsided();
-  cluster.answerMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
+  cluster.respondToMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
   assert.deepEqual(
@@ -82,7 +82,7 @@ test('slow answers lower the throttle, which comes back when they are over', asy
 });
 
 const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void])[] = [
-  [/broker 1 takes 1500 ms to answer/, (cluster) => (cluster.answerMs = () => 1500)],
+  [/broker 1 takes 1500 ms to answer/, (cluster) => (cluster.respondToMs = () => 1500)],
   [/broker 2 is down/, (cluster) => cluster.kill(2)],
   [/1 partition \(t-5\) lost the leader/, (cluster) => cluster.put(cluster.partitions.get('t-5')!, { inSync: [] })],
   [/have not come closer to their end/, (cluster) => (cluster.networkBytesPerSecond = 0)],
@@ -158,7 +158,7 @@ test('runs that are interrupted, killed and lose brokers end in balance, with a 
       try {
         await balanceOnce(cluster, settings);
       } catch (error) {
-        if (faults === 0 || !(error instanceof CommandError || error instanceof NoAnswer)) throw error;
+        if (faults === 0 || !(error instanceof CommandError || error instanceof NoResponse)) throw error;
         ends.add(/interrupted|is down|may still be set/.exec(error.message)?.[0] ?? 'other');
       }
       if (!cluster.isCutOff) assert.equal(cluster.rate, Infinity, `seed ${seed}`);

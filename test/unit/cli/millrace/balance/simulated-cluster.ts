@@ -10,7 +10,7 @@ import {
 import type { ClusterGlance, MovableCluster } from '../../../../../cli/millrace/balance/movable-cluster.ts';
 import { partitionName } from '../../../../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../../../../client/cluster.ts';
-import { NoAnswer } from '../../../../../client/errors.ts';
+import { NoResponse } from '../../../../../client/errors.ts';
 import type { OngoingReassignment, RefusedReassignment } from '../../../../../client/reassignments.ts';
 import type { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { fraction } from './clusters.ts';
@@ -33,7 +33,7 @@ export class SimulatedCluster implements MovableCluster {
   networkBytesPerSecond = Infinity;
   /** Each measurement is up to this part too high or too low. */
   noise = 0;
-  answerMs: () => number = () => 1;
+  respondToMs: () => number = () => 1;
   /** The command's process is dead, or the cluster out of its reach: no call arrives. */
   isCutOff = false;
   private readonly brokers: WeighedCluster['brokers'];
@@ -134,14 +134,14 @@ export class SimulatedCluster implements MovableCluster {
 
   private end(now: WeighedPartition, replicas: readonly number[]): void {
     const inSync = now.inSync.filter((id) => replicas.includes(id));
-    const least = Math.min(now.minInSync, now.inSync.length);
-    assert.ok(inSync.length >= least, `${partitionName(now)} falls below its minimum in sync`);
+    const min = Math.min(now.minInSync, now.inSync.length);
+    assert.ok(inSync.length >= min, `${partitionName(now)} falls below its minimum in sync`);
     this.moving.delete(partitionName(now));
     this.put(now, { replicas, inSync });
   }
 
   private arrive(): void {
-    if (this.isCutOff) throw new NoAnswer('unreachable', 'no broker can be reached');
+    if (this.isCutOff) throw new NoResponse('unreachable', 'no broker can be reached');
   }
 
   async weigh(sampleMs: number): Promise<WeighedCluster> {
@@ -170,7 +170,7 @@ export class SimulatedCluster implements MovableCluster {
       partitions: new Map(this.partitions),
       moving: new Map(this.moving),
       lackingBytes: new Map(lacking),
-      slowest: { broker: 1, ms: this.answerMs() },
+      slowest: { broker: 1, ms: this.respondToMs() },
     };
   }
 

@@ -8,14 +8,14 @@ import { KafkaError } from '../../../../../client/errors.ts';
 const client = {} as Client;
 
 test('a check that is not authorized or gets no response says so, and the others still report', async () => {
-  const refusal = new KafkaError(errorCode.CLUSTER_AUTHORIZATION_FAILED, 'configs');
+  const error = new KafkaError(errorCode.CLUSTER_AUTHORIZATION_FAILED, 'configs');
   const checks = [
-    { subject: 'the configs', run: () => Promise.reject(refusal) },
+    { subject: 'the configs', run: () => Promise.reject(error) },
     { subject: 'the tier', run: () => new Promise<never>(() => {}) },
     { subject: 'the disks', run: async () => [{ what: 'A disk is full.', advice: 'Make room.' }] },
   ];
   assert.deepEqual(await runChecks(client, checks, 10), [
-    { what: 'Could not check the configs.', advice: refusal.message },
+    { what: 'Could not check the configs.', advice: error.message },
     { what: 'Could not check the tier.', advice: 'No response in 0.01 s.' },
     { what: 'A disk is full.', advice: 'Make room.' },
   ]);

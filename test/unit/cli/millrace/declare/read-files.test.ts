@@ -64,7 +64,7 @@ test('a file as Windows saves it reads like a clean one', () => {
 
 test('a refusal names the line and the cause, and shows no password', () => {
   const laughs = Array.from({ length: 12 }, (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at}, `.repeat(9)}]`);
-  const refusals: [string | Uint8Array, RegExp][] = [
+  const errors: [string | Uint8Array, RegExp][] = [
     ['topics:\n  a:\n    partition: 3', /a\.yaml:3: partition is not known in a \(did you mean partitions\?\)/],
     ['topics:\n  a: {partitions: 0}', /:2: partitions must be a whole number from 1/],
     ['topics:\n  a:\n  a:', /:3: a stands twice in topics/],
@@ -82,7 +82,7 @@ test('a refusal names the line and the cause, and shows no password', () => {
     [Buffer.from('topics: {fl\xfcsse: }', 'latin1'), /Cannot read .*not valid/],
     ['['.repeat(20_000), /a\.yaml:1/],
   ];
-  for (const [text, reason] of refusals) assert.throws(() => read(text), { name: 'CommandError', message: reason });
+  for (const [text, reason] of errors) assert.throws(() => read(text), { name: 'CommandError', message: reason });
 });
 
 const gitops = `

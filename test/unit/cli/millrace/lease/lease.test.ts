@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { ClaimStore, LeaseClaim } from '../../../../../cli/millrace/lease/claims.ts';
 import { decodeHolder, encodeHolder, hasExited, thisProcess } from '../../../../../cli/millrace/lease/holder.ts';
 import { Lease, LeaseLost, leaseExpiryMs } from '../../../../../cli/millrace/lease/lease.ts';
-import { NoAnswer } from '../../../../../client/errors.ts';
+import { NoResponse } from '../../../../../client/errors.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
@@ -69,7 +69,7 @@ class World {
       this.sleep(Math.max(this.random.below(40), (this.pausedUntilMs.get(command) ?? 0) - this.nowMs));
     const probe = async (): Promise<void> => {
       await travel();
-      if (!this.hasQuorum) throw new NoAnswer('timeout', 'no quorum');
+      if (!this.hasQuorum) throw new NoResponse('timeout', 'no quorum');
     };
     return {
       probe,
@@ -87,7 +87,7 @@ class World {
         await probe();
         if (!this.isFaulty || !this.random.oneIn(20)) return apply();
         if (this.random.oneIn(2)) this.timers.push({ atMs: this.nowMs + this.random.below(50_000), fire: apply });
-        throw new NoAnswer('timeout', 'no response');
+        throw new NoResponse('timeout', 'no response');
       },
     };
   }

@@ -5,7 +5,7 @@ import { restoreEpochStep } from '../../../../../engine/base/restore.ts';
 import { markedSegmentId } from '../../../../../engine/base/segment-mark.ts';
 import { AivenLayout } from '../../../../../engine/buckets/aiven/aiven-layout.ts';
 import { borrowedMetadata } from '../../../../../engine/buckets/custom-metadata.ts';
-import { Catalogue } from '../../../../../engine/remote/catalogue.ts';
+import { Catalog } from '../../../../../engine/remote/catalogue.ts';
 import { type RemoteSegment, segmentState } from '../../../../../engine/remote/segment-metadata.ts';
 import { idOf, sampleSegment } from '../../../../support/samples/tiered-segments.ts';
 import { MemoryBucket } from '../../../../support/worlds/memory-bucket.ts';
@@ -28,10 +28,10 @@ function world() {
   /** The two lists are the cluster's before and after the bucket is listed. */
   const run = async (before: RemoteSegment[], after = before, claimed: string[] = []) => {
     const views = [before, after].map((segments): TierView => {
-      const catalogue = new Catalogue();
-      for (const segment of segments) catalogue.replay({ kind: 'segment', segment }, 0);
+      const catalog = new Catalog();
+      for (const segment of segments) catalog.replay({ kind: 'segment', segment }, 0);
       const topics = new Map([[idOf('topic'), { name: 'orders-1.eu', leaderEpochs: Array(8).fill(5) }]]);
-      return { clusterId, topics, catalogue };
+      return { clusterId, topics, catalog };
     });
     const rules = { quietSinceMs: 1000, claimedTopicIds: new Set(claimed) };
     const comparison = await compare(store, async () => views.shift()!, rules);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JavaPattern } from '../../../../../engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '../../../../../engine/base/java-pattern/nodes.ts';
-import { mostEffort, PatternEffortError } from '../../../../../engine/base/java-pattern/run.ts';
+import { maxEffort, PatternEffortError } from '../../../../../engine/base/java-pattern/run.ts';
 
 const matching = (pattern: string, texts: readonly string[]): string[] => {
   const compiled = new JavaPattern(pattern);
@@ -59,6 +59,6 @@ test('no expression takes long for a text', () => {
   for (const pattern of ['(a+)+b', '(a|a)*b', '(?=(a*)*b)a', '(?<!(a+)+b)c']) {
     assert.throws(() => new JavaPattern(pattern).matches(`${'a'.repeat(100)}c`), PatternEffortError, pattern);
   }
-  const long = 'a'.repeat(mostEffort / 10);
+  const long = 'a'.repeat(maxEffort / 10);
   assert(new JavaPattern('a*').matches(long));
 });

@@ -29,8 +29,8 @@ function request(targets: readonly Target[], acks: number, records: Uint8Array =
 }
 
 async function produce(broker: FakeBroker, version: number, targets: readonly Target[], acks = -1, records = batch) {
-  const answer = (await broker.call(apiKey.Produce, version, request(targets, acks, records))) as ProduceResponse;
-  return answer.responses.flatMap(({ name, topicId, partitionResponses }) =>
+  const response = (await broker.call(apiKey.Produce, version, request(targets, acks, records))) as ProduceResponse;
+  return response.responses.flatMap(({ name, topicId, partitionResponses }) =>
     partitionResponses.map((one) => [version >= 13 ? topicId : name, one.index, one.errorCode, one.baseOffset]),
   );
 }
@@ -137,8 +137,8 @@ test('the answer for a batch that the log refuses has the log start offset', asy
   call!.completed(0, errorCode.INVALID_RECORD, -1, -1, { message: 'refused', recordErrors }, false);
   call!.completed(1, errorCode.CORRUPT_MESSAGE, -1, -1, undefined, false);
   await exchange.finished;
-  const answer = (await broker.decode(apiKey.Produce, 9, exchange)) as ProduceResponse;
-  const found = answer.responses[0]!.partitionResponses;
+  const response = (await broker.decode(apiKey.Produce, 9, exchange)) as ProduceResponse;
+  const found = response.responses[0]!.partitionResponses;
   assert.deepEqual(
     found.map((one) => [one.errorCode, one.logStartOffset, one.errorMessage, one.recordErrors.length]),
     [
@@ -159,9 +159,9 @@ test('one answer names a limited number of refused records, over all batches', a
     call!.completed(index, errorCode.INVALID_RECORD, -1, -1, { message: 'refused', recordErrors: many }, false);
   }
   await exchange.finished;
-  const answer = (await broker.decode(apiKey.Produce, 9, exchange)) as ProduceResponse;
+  const response = (await broker.decode(apiKey.Produce, 9, exchange)) as ProduceResponse;
   assert.deepEqual(
-    answer.responses[0]!.partitionResponses.map((one) => [one.errorMessage, one.recordErrors.length]),
+    response.responses[0]!.partitionResponses.map((one) => [one.errorMessage, one.recordErrors.length]),
     [
       ['refused', many.length],
       ['refused', 1],

@@ -21,11 +21,11 @@ async function fetch(broker: FakeBroker, version: number, topics: Asked, more: o
     })),
     ...more,
   };
-  const answer = (await broker.call(apiKey.Fetch, version, request)) as FetchResponse;
-  const found = answer.responses.flatMap(({ topic, topicId, partitions }) =>
+  const response = (await broker.call(apiKey.Fetch, version, request)) as FetchResponse;
+  const found = response.responses.flatMap(({ topic, topicId, partitions }) =>
     partitions.map((one) => [version >= 13 ? topicId : topic, one.partitionIndex, one.errorCode]),
   );
-  return { code: answer.errorCode, sessionId: answer.sessionId, found };
+  return { code: response.errorCode, sessionId: response.sessionId, found };
 }
 
 test('every version answers', async () => {

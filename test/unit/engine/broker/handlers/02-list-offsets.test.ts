@@ -22,9 +22,9 @@ async function listOffsets(broker: FakeBroker, version: number, topics: Record<s
     })),
   };
   const request = version >= 2 ? { ...message, isolationLevel } : message;
-  const answer = (await broker.call(apiKey.ListOffsets, version, request)) as ListOffsetsResponse;
+  const response = (await broker.call(apiKey.ListOffsets, version, request)) as ListOffsetsResponse;
   return new Map(
-    answer.topics.flatMap(({ name, partitions }) =>
+    response.topics.flatMap(({ name, partitions }) =>
       partitions.map((one): [string, typeof one] => [`${name}-${one.partitionIndex}`, one]),
     ),
   );
@@ -35,10 +35,10 @@ test('every version answers, with epochs from version 4', async () => {
   broker.addTopic('a');
   for (let version = 1; version <= 11; version++) {
     const found = await listOffsets(broker, version, { a: [{ partitionIndex: 0 }] });
-    const answer = found.get('a-0')!;
-    assert.equal(answer.errorCode, 0);
-    assert.equal(answer.offset, 1000n + BigInt(broker.rowOf('a', 0)));
-    assert.equal(answer.leaderEpoch, version >= 4 ? 3 : -1);
+    const response = found.get('a-0')!;
+    assert.equal(response.errorCode, 0);
+    assert.equal(response.offset, 1000n + BigInt(broker.rowOf('a', 0)));
+    assert.equal(response.leaderEpoch, version >= 4 ? 3 : -1);
   }
 });
 
@@ -49,10 +49,10 @@ test('each owner is asked once, for all its partitions', async () => {
   const all = (count: number) => Array.from({ length: count }, (_, partitionIndex) => ({ partitionIndex }));
   const found = await listOffsets(broker, 11, { a: all(7), b: all(2) });
   assert.equal(found.size, 9);
-  assert.deepEqual(broker.questions.map(({ owner }) => owner).sort(), [0, 1, 2]);
-  for (const { owner, question } of broker.questions) {
-    assert.equal(question.kind, 'listOffsets');
-    for (const { row } of question.items) {
+  assert.deepEqual(broker.requests.map(({ owner }) => owner).sort(), [0, 1, 2]);
+  for (const { owner, request } of broker.requests) {
+    assert.equal(request.kind, 'listOffsets');
+    for (const { row } of request.items) {
       const topic = broker.metadata.topics.nameOf(broker.metadata.partitions.topicRow(row));
       const partition = broker.metadata.partitions.partition(row);
       assert.equal(((topicNameHashOfString(topic) >>> 0) + partition) % 3, owner);
@@ -70,7 +70,7 @@ test('a partition that is named twice is invalid and asked of nobody', async () 
   assert.equal(found.get('a-1')!.errorCode, 0);
   assert.equal(found.size, 2);
   assert.equal(
-    broker.questions.reduce((sum, { question }) => sum + question.items.length, 0),
+    broker.requests.reduce((sum, { request }) => sum + request.items.length, 0),
     1,
   );
 });
@@ -123,7 +123,7 @@ test('unknown topics and partitions, partitions led elsewhere, unknown isolation
     ],
   );
   assert.equal((await listOffsets(broker, 11, { a: one }, 7)).get('a-0')!.errorCode, errorCode.UNKNOWN_SERVER_ERROR);
-  assert.equal(broker.questions.length, 0);
+  assert.equal(broker.requests.length, 0);
 });
 
 test('a follower tells that the expected epoch is another before it tells that it does not lead', async () => {
@@ -148,9 +148,9 @@ test('isolation, timestamp and epoch reach the owner', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   await listOffsets(broker, 11, { a: [{ partitionIndex: 0, timestamp: 1234n, currentLeaderEpoch: 5 }] }, 1);
-  const { question } = broker.questions[0]!;
-  assert.ok(question.kind === 'listOffsets' && question.readCommitted);
-  const item = question.items[0] as ListOffsetsItem;
+  const { request } = broker.requests[0]!;
+  assert.ok(request.kind === 'listOffsets' && request.readCommitted);
+  const item = request.items[0] as ListOffsetsItem;
   assert.equal(item.timestampMs, 1234);
   assert.equal(item.currentLeaderEpoch, 5);
   assert.equal(item.topicGeneration, broker.metadata.topics.generationOf(broker.metadata.topics.findByNameString('a')));
@@ -158,10 +158,8 @@ test('isolation, timestamp and epoch reach the owner', async () => {
 
 test('an owner that died answers for none of its partitions, the others are answered', async () => {
   const broker = new FakeBroker({
-    answer: (owner, question) =>
-      owner === 0
-        ? undefined
-        : question.items.map(() => ({ errorCode: 0, offset: 9, timestampMs: -1, leaderEpoch: 0 })),
+    respond: (owner, request) =>
+      owner === 0 ? undefined : request.items.map(() => ({ errorCode: 0, offset: 9, timestampMs: -1, leaderEpoch: 0 })),
   });
   broker.addTopic('a', { partitions: 2 });
   const found = await listOffsets(broker, 11, { a: [{ partitionIndex: 0 }, { partitionIndex: 1 }] });

@@ -25,13 +25,13 @@ test('every version describes brokers and topics, with ids from version 10', asy
   const broker = new FakeBroker({ brokers: [brokerView(1, { rack: 'r' }), brokerView(2, { fenced: true })] });
   const id = broker.addTopic('a', { partitions: 2, isInternal: true });
   for (let version = 0; version <= 13; version++) {
-    const answer = await metadata(broker, version, named('a'));
+    const response = await metadata(broker, version, named('a'));
     assert.deepEqual(
-      answer.brokers.map(({ nodeId, host, port, rack }) => [nodeId, host, port, rack]),
+      response.brokers.map(({ nodeId, host, port, rack }) => [nodeId, host, port, rack]),
       [[1, 'host1', 9001, version >= 1 ? 'r' : null]],
     );
-    assert.equal(answer.controllerId, version >= 1 ? 1 : -1);
-    const [topic] = answer.topics;
+    assert.equal(response.controllerId, version >= 1 ? 1 : -1);
+    const [topic] = response.topics;
     assert.equal(topic!.topicId, version >= 10 ? id : zeroId);
     assert.equal(topic!.isInternal, version >= 1);
     assert.deepEqual(
@@ -61,8 +61,8 @@ test('a null list in version 0 closes the connection', async () => {
 test('topics that are missing or have impossible names; each is answered once', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
-  const answer = await metadata(broker, 12, named('a', 'nope', 'bad name', '', '.', 'a', '__transaction_state'));
-  assert.deepEqual(codes(answer), [
+  const response = await metadata(broker, 12, named('a', 'nope', 'bad name', '', '.', 'a', '__transaction_state'));
+  assert.deepEqual(codes(response), [
     ['a', 0],
     ['nope', errorCode.UNKNOWN_TOPIC_OR_PARTITION],
     ['bad name', errorCode.INVALID_TOPIC_EXCEPTION],
@@ -71,7 +71,7 @@ test('topics that are missing or have impossible names; each is answered once', 
     ['__transaction_state', errorCode.UNKNOWN_TOPIC_OR_PARTITION],
   ]);
   assert.deepEqual(
-    answer.topics.map(({ isInternal }) => isInternal),
+    response.topics.map(({ isInternal }) => isInternal),
     [false, false, false, false, false, true],
   );
 });
@@ -81,24 +81,24 @@ test('topics by id: from version 12, and then by id alone', async () => {
   const topicId = broker.addTopic('a');
   broker.addTopic('b');
   for (const version of [12, 13]) {
-    const answer = await metadata(broker, version, [
+    const response = await metadata(broker, version, [
       { name: null, topicId },
       { name: 'b' },
       { name: null, topicId: unknownId },
       { name: 'a', topicId: unknownId },
     ]);
-    assert.deepEqual(codes(answer), [
+    assert.deepEqual(codes(response), [
       ['a', 0],
       [null, errorCode.UNKNOWN_TOPIC_ID],
     ]);
   }
   for (const version of [10, 11]) {
-    const answer = await metadata(broker, version, [{ name: 'a', topicId }, { name: 'b' }]);
-    assert.deepEqual(codes(answer), [
+    const response = await metadata(broker, version, [{ name: 'a', topicId }, { name: 'b' }]);
+    assert.deepEqual(codes(response), [
       ['a', errorCode.INVALID_REQUEST],
       ['b', errorCode.INVALID_REQUEST],
     ]);
-    assert.equal(answer.brokers.length, 0);
+    assert.equal(response.brokers.length, 0);
   }
   assert.deepEqual(codes(await metadata(broker, 12, [{ name: null }])), [['', errorCode.INVALID_REQUEST]]);
 });
@@ -110,9 +110,9 @@ test('missing topics are made when client and broker allow it', async () => {
     return new Map([['refused', errorCode.INVALID_REPLICATION_FACTOR]]);
   };
   const wanted = named('new', 'refused', 'bad name', '__consumer_offsets');
-  const answer = await metadata(broker, 12, wanted, { allowAutoTopicCreation: true });
+  const response = await metadata(broker, 12, wanted, { allowAutoTopicCreation: true });
   assert.deepEqual(broker.created, ['new', 'refused']);
-  assert.deepEqual(codes(answer), [
+  assert.deepEqual(codes(response), [
     ['new', 0],
     ['refused', errorCode.INVALID_REPLICATION_FACTOR],
     ['bad name', errorCode.INVALID_TOPIC_EXCEPTION],
@@ -175,8 +175,8 @@ test('what may be done is told when asked for', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const asked = { includeClusterAuthorizedOperations: true, includeTopicAuthorizedOperations: true };
-  const answer = await metadata(broker, 8, named('a'), asked);
-  assert.deepEqual([answer.clusterAuthorizedOperations, answer.topics[0]!.topicAuthorizedOperations], [8096, 3576]);
+  const response = await metadata(broker, 8, named('a'), asked);
+  assert.deepEqual([response.clusterAuthorizedOperations, response.topics[0]!.topicAuthorizedOperations], [8096, 3576]);
 });
 
 test('what fails while a topic is made fails its request alone', async () => {

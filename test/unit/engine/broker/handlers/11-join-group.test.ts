@@ -24,15 +24,15 @@ test('the answer waits for the group; meanwhile the bytes of the request are not
   const exchange = await broker.send(apiKey.JoinGroup, 9, joining);
   assert.equal(exchange.reply, undefined);
   assert.equal(exchange.isReleased, true);
-  const [{ question, answer }] = broker.waitingCalls as [(typeof broker.waitingCalls)[0]];
-  assert.ok(question.call.api === 'joinGroup');
-  assert.deepEqual(question.call.caller, {
+  const [{ request, respond }] = broker.waitingCalls as [(typeof broker.waitingCalls)[0]];
+  assert.ok(request.call.api === 'joinGroup');
+  assert.deepEqual(request.call.caller, {
     clientId: 'fake',
     clientHost: '/127.0.0.1',
     principal: 'User:ANONYMOUS',
     version: 9,
   });
-  answer({ errorCode: 0, reply: { memberId: 'm', generationId: 3, protocolName: 'range', leader: 'm' } });
+  respond({ errorCode: 0, reply: { memberId: 'm', generationId: 3, protocolName: 'range', leader: 'm' } });
   await exchange.finished;
   const response = (await broker.decode(apiKey.JoinGroup, 9, exchange)) as JoinGroupResponse;
   assert.deepEqual([response.memberId, response.generationId, response.protocolName], ['m', 3, 'range']);
@@ -44,7 +44,7 @@ test('every version says that there is no protocol, as it can', async () => {
     const broker = waitingBroker();
     const exchange = await broker.send(apiKey.JoinGroup, version, joining);
     const reply = { memberId: 'm', errorCode: errorCode.UNKNOWN_MEMBER_ID, protocolName: null };
-    broker.waitingCalls[0]!.answer({ errorCode: 0, reply });
+    broker.waitingCalls[0]!.respond({ errorCode: 0, reply });
     await exchange.finished;
     const response = (await broker.decode(apiKey.JoinGroup, version, exchange)) as JoinGroupResponse;
     assert.deepEqual(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { GroupAnswer, GroupQuestion } from '#engine/broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '#engine/broker/group-questions.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeGroupsResponse } from '#engine/protocol/generated/describe-groups-response.js';
@@ -19,7 +19,7 @@ const rebalance: PastRebalance = {
 };
 
 function brokerWith(codeOf: (groupId: string) => number): FakeBroker {
-  const groups = (_owner: number, { call }: GroupQuestion): GroupAnswer => {
+  const groups = (_owner: number, { call }: GroupRequest): GroupResponse => {
     if (call.api === 'describeRebalances') return { errorCode: 0, reply: [rebalance] };
     assert.equal(call.api, 'describeGroups');
     return { errorCode: 0, reply: call.groupIds.map((groupId) => ({ groupId, errorCode: codeOf(groupId) })) };
@@ -34,8 +34,8 @@ async function describe(
   groups: readonly string[],
   extension: object = { includeRebalances: true },
 ) {
-  const answer = await broker.call(apiKey.DescribeGroups, 6, { groups, ...extension });
-  return (answer as DescribeGroupsResponse).groups.map((group) => group.rebalances ?? null);
+  const response = await broker.call(apiKey.DescribeGroups, 6, { groups, ...extension });
+  return (response as DescribeGroupsResponse).groups.map((group) => group.rebalances ?? null);
 }
 
 test('a client that asks for them gets the past rebalances of a group', async () => {

@@ -54,8 +54,8 @@ test('names of client software are checked and remembered', async () => {
   for (const text of illegal) {
     for (const message of [{ clientSoftwareName: text }, { clientSoftwareVersion: text }]) {
       const broker = new FakeBroker();
-      const answer = await apiVersions(broker, 4, message);
-      assert.deepEqual([answer.errorCode, answer.apiKeys.length], [errorCode.INVALID_REQUEST, 0], text);
+      const response = await apiVersions(broker, 4, message);
+      assert.deepEqual([response.errorCode, response.apiKeys.length], [errorCode.INVALID_REQUEST, 0], text);
       assert.equal(broker.peer.clientSoftwareName, 'unknown');
     }
   }
@@ -66,12 +66,12 @@ test('a version that is too new is answered in version 0, with the range', async
   const exchange = new FakeExchange(new Uint8Array(0));
   const api = apiRow(apiKey.ApiVersions)!;
   const row = broker.rows.find((one) => one.api.key === api.key)!;
-  row.answerUnsupported!(new Request(exchange, broker.peer, api, 0, 99, null, 0));
+  row.respondUnsupported!(new Request(exchange, broker.peer, api, 0, 99, null, 0));
   await exchange.finished;
-  const answer = (await broker.decode(apiKey.ApiVersions, 0, exchange)) as ApiVersionsResponse;
-  assert.equal(answer.errorCode, errorCode.UNSUPPORTED_VERSION);
+  const response = (await broker.decode(apiKey.ApiVersions, 0, exchange)) as ApiVersionsResponse;
+  assert.equal(response.errorCode, errorCode.UNSUPPORTED_VERSION);
   assert.deepEqual(
-    answer.apiKeys.map(({ apiKey: key, minVersion, maxVersion }) => [key, minVersion, maxVersion]),
+    response.apiKeys.map(({ apiKey: key, minVersion, maxVersion }) => [key, minVersion, maxVersion]),
     [[18, 0, 5]],
   );
 });

@@ -16,8 +16,8 @@ async function deleteRecords(broker: FakeBroker, version: number, topics: readon
     })),
     timeoutMs: 1000,
   };
-  const answer = (await broker.call(apiKey.DeleteRecords, version, request)) as DeleteRecordsResponse;
-  return answer.topics.flatMap(({ name, partitions }) =>
+  const response = (await broker.call(apiKey.DeleteRecords, version, request)) as DeleteRecordsResponse;
+  return response.topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => [`${name}-${one.partitionIndex}`, one.errorCode, one.lowWatermark]),
   );
 }
@@ -60,7 +60,7 @@ test('what is unknown, internal or led elsewhere is refused without a question',
     ['__consumer_offsets-0', errorCode.INVALID_TOPIC_EXCEPTION, -1n],
     ['elsewhere-0', errorCode.NOT_LEADER_OR_FOLLOWER, -1n],
   ]);
-  assert.equal(broker.questions.length, 0);
+  assert.equal(broker.requests.length, 0);
 });
 
 test('of a partition that is named twice the last offset counts', async () => {
@@ -71,7 +71,7 @@ test('of a partition that is named twice the last offset counts', async () => {
     ['a', [[0, -1n]]],
   ]);
   assert.equal(found.length, 1);
-  const items = broker.questions.flatMap(({ question }) => question.items as readonly DeleteRecordsItem[]);
+  const items = broker.requests.flatMap(({ request }) => request.items as readonly DeleteRecordsItem[]);
   assert.deepEqual(
     items.map(({ offset }) => offset),
     [-1],
@@ -79,7 +79,7 @@ test('of a partition that is named twice the last offset counts', async () => {
 });
 
 test('when the owner died, what it did is not known', async () => {
-  const broker = new FakeBroker({ answer: () => undefined });
+  const broker = new FakeBroker({ respond: () => undefined });
   broker.addTopic('a');
   assert.deepEqual(await deleteRecords(broker, 2, [['a', [[0, 5n]]]]), [['a-0', errorCode.REQUEST_TIMED_OUT, -1n]]);
 });

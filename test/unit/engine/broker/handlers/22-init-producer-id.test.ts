@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TransactionQuestion } from '#engine/broker/transaction-questions.ts';
+import type { TransactionRequest } from '#engine/broker/transaction-questions.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
@@ -9,8 +9,8 @@ import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 async function init(broker: FakeBroker, version: number, message: object) {
   const request = { transactionalId: null, transactionTimeoutMs: 0, ...message };
-  const answer = (await broker.call(apiKey.InitProducerId, version, request)) as InitProducerIdResponse;
-  return [answer.errorCode, answer.producerId, answer.producerEpoch];
+  const response = (await broker.call(apiKey.InitProducerId, version, request)) as InitProducerIdResponse;
+  return [response.errorCode, response.producerId, response.producerEpoch];
 }
 
 test('every version hands out ids one after the other, with epoch 0', async () => {
@@ -34,7 +34,7 @@ test('an id without an epoch, or an epoch without an id, is invalid', async () =
 });
 
 test('a transactional id is checked, and its coordinator asked, with an unused producer id if it needs one', async () => {
-  const calls: TransactionQuestion['call'][] = [];
+  const calls: TransactionRequest['call'][] = [];
   const broker = new FakeBroker({
     transactions: (_owner, { call }) => {
       calls.push(call);
@@ -64,14 +64,14 @@ test('a transactional id that grows too long for a record when it is decoded is 
   body.raw(noUtf8);
   body.int32(1000);
   const exchange = await broker.sendRaw(apiKey.InitProducerId, 0, body.toBytes());
-  const answer = (await broker.decode(apiKey.InitProducerId, 0, exchange)) as InitProducerIdResponse;
-  assert.equal(answer.errorCode, errorCode.INVALID_REQUEST);
+  const response = (await broker.decode(apiKey.InitProducerId, 0, exchange)) as InitProducerIdResponse;
+  assert.equal(response.errorCode, errorCode.INVALID_REQUEST);
 });
 
 test('a transactional id that another broker coordinates is sent there', async () => {
   const broker = new FakeBroker();
   broker.addTopic('__transaction_state', { isInternal: true, state: { leader: 2 } });
-  const answer = await init(broker, 5, { transactionalId: 'x', transactionTimeoutMs: 1000 });
-  assert.equal(answer[0], errorCode.NOT_COORDINATOR);
+  const response = await init(broker, 5, { transactionalId: 'x', transactionTimeoutMs: 1000 });
+  assert.equal(response[0], errorCode.NOT_COORDINATOR);
   assert.equal(broker.nextProducerId, 0n);
 });

@@ -54,12 +54,12 @@ test('every version answers in the order of the request, as often as was asked',
 });
 
 test('errors of the owner, and its death, are those of the partition', async () => {
-  let answer: unknown = [{ errorCode: errorCode.FENCED_LEADER_EPOCH, leaderEpoch: -1, endOffset: -1 }];
-  const broker = new FakeBroker({ answer: () => answer });
+  let response: unknown = [{ errorCode: errorCode.FENCED_LEADER_EPOCH, leaderEpoch: -1, endOffset: -1 }];
+  const broker = new FakeBroker({ respond: () => response });
   broker.addTopic('a');
   const code = async () => (await epochEnds(broker, 4, { a: [0] })).topics[0]!.partitions[0]!.errorCode;
   assert.equal(await code(), errorCode.FENCED_LEADER_EPOCH);
-  answer = undefined;
+  response = undefined;
   assert.equal(await code(), errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 

@@ -16,11 +16,11 @@ interface Resource {
 }
 
 async function describe(broker: FakeBroker, version: number, resources: readonly Resource[], more: object = {}) {
-  const answer = (await broker.call(apiKey.DescribeConfigs, version, {
+  const response = (await broker.call(apiKey.DescribeConfigs, version, {
     resources,
     ...more,
   })) as DescribeConfigsResponse;
-  return answer.results;
+  return response.results;
 }
 
 function resource(resourceType: number, resourceName: string, ...configurationKeys: string[]): Resource {
@@ -177,10 +177,10 @@ test('resources beyond the limit of one answer return INVALID_REQUEST', async ()
   ] as const) {
     const [one] = await describe(broker, 4, [resource(type, name)]);
     const each = one!.configs.length;
-    const most = Math.ceil(messageLimits.describedConfigs / each);
-    const results = await describe(broker, 4, new Array<Resource>(most + 50).fill(resource(type, name)));
+    const max = Math.ceil(messageLimits.describedConfigs / each);
+    const results = await describe(broker, 4, new Array<Resource>(max + 50).fill(resource(type, name)));
     assert.deepEqual(
-      results.slice(most - 1, most + 1).map(({ errorCode: code, configs }) => [code, configs.length]),
+      results.slice(max - 1, max + 1).map(({ errorCode: code, configs }) => [code, configs.length]),
       [
         [0, each],
         [errorCode.INVALID_REQUEST, 0],

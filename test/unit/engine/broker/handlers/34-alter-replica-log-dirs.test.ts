@@ -17,8 +17,8 @@ async function alter(broker: FakeBroker, dirs: Dirs, version = 2): Promise<strin
       topics: Object.entries(topics).map(([name, partitions]) => ({ name, partitions })),
     })),
   };
-  const answer = (await broker.call(apiKey.AlterReplicaLogDirs, version, request)) as AlterReplicaLogDirsResponse;
-  return answer.results.flatMap(({ topicName, partitions }) =>
+  const response = (await broker.call(apiKey.AlterReplicaLogDirs, version, request)) as AlterReplicaLogDirsResponse;
+  return response.results.flatMap(({ topicName, partitions }) =>
     partitions.map(({ partitionIndex, errorCode: code }) => `${topicName}-${partitionIndex} ${code}`),
   );
 }
@@ -28,7 +28,7 @@ test('owners are asked by name, also for what is not here; a path that is none o
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a', { partitions: 2 });
   for (const version of [1, 2]) {
-    broker.questions.length = 0;
+    broker.requests.length = 0;
     const found = await alter(
       broker,
       [
@@ -38,9 +38,9 @@ test('owners are asked by name, also for what is not here; a path that is none o
       version,
     );
     assert.deepEqual(found, ['a-0 0', 'a-1 0', 'later-5 0', `b-0 ${errorCode.LOG_DIR_NOT_FOUND}`]);
-    const asked = broker.questions.flatMap(({ owner, question }) => {
-      assert.equal(question.kind, 'alterLogDirs');
-      return question.items.map((item) => ({ owner, ...item }));
+    const asked = broker.requests.flatMap(({ owner, request }) => {
+      assert.equal(request.kind, 'alterLogDirs');
+      return request.items.map((item) => ({ owner, ...item }));
     });
     assert.equal(asked.length, 3);
     for (const { owner, topic, partition, directory: index } of asked) {
@@ -58,12 +58,12 @@ test('a partition that is named twice goes where it was named last', async () =>
     ['/one', { a: [0] }],
   ]);
   assert.deepEqual(found, ['a-0 0']);
-  const [{ question }] = broker.questions as [(typeof broker.questions)[number]];
-  assert.deepEqual(question.items, [{ topic: 'a', partition: 0, directory: 0 }]);
+  const [{ request }] = broker.requests as [(typeof broker.requests)[number]];
+  assert.deepEqual(request.items, [{ topic: 'a', partition: 0, directory: 0 }]);
 });
 
 test('nothing asked for is answered with nothing; a shard that died leaves its part unknown', async () => {
-  const broker = new FakeBroker({ answer: () => undefined });
+  const broker = new FakeBroker({ respond: () => undefined });
   broker.directories = [directory('/one')];
   assert.deepEqual(await alter(broker, []), []);
   assert.deepEqual(await alter(broker, [['/one', { a: [0] }]]), [`a-0 ${errorCode.REQUEST_TIMED_OUT}`]);
@@ -75,7 +75,7 @@ test('a partition that no topic can have is not looked for', async () => {
   const found = await alter(broker, [['/one', { d: [-2_147_483_648, -1] }]]);
   const code = errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   assert.deepEqual(found, [`d--2147483648 ${code}`, `d--1 ${code}`]);
-  assert.equal(broker.questions.length, 0);
+  assert.equal(broker.requests.length, 0);
 });
 
 test('a name that is too long for a move is refused before the directory is looked at', async () => {
@@ -87,7 +87,7 @@ test('a name that is too long for a move is refused before the directory is look
 });
 
 test('what fails once the directories are known costs the request, and not the shard', async () => {
-  const broker = new FakeBroker({ answer: () => assert.fail('for the test') });
+  const broker = new FakeBroker({ respond: () => assert.fail('for the test') });
   broker.directories = [directory('/one')];
   await assert.rejects(alter(broker, [['/one', { a: [0] }]]), Aborted);
 });

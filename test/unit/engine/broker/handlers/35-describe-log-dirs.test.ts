@@ -6,9 +6,9 @@ import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describ
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 async function describe(broker: FakeBroker, version: number, topics: { topic: string; partitions: number[] }[] | null) {
-  const answer = (await broker.call(apiKey.DescribeLogDirs, version, { topics })) as DescribeLogDirsResponse;
-  assert.equal(answer.errorCode, 0);
-  return answer.results.map((one) => ({
+  const response = (await broker.call(apiKey.DescribeLogDirs, version, { topics })) as DescribeLogDirsResponse;
+  assert.equal(response.errorCode, 0);
+  return response.results.map((one) => ({
     ...one,
     contents: one.topics
       .flatMap(({ name, partitions }) => partitions.map((p) => `${name}-${p.partitionIndex}:${p.partitionSize}`))

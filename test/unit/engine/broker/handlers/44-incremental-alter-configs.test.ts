@@ -59,10 +59,10 @@ test('a request that the controller decides is forwarded unchanged', async () =>
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const resources = [resource(topic, 't', 'a'), resource(brokerType, '1', 'a'), resource(brokerType, '', 'a')];
-  const answers = await alter(broker, resources);
+  const responses = await alter(broker, resources);
   assert.deepEqual(seen, [['t', '1', '']]);
   assert.deepEqual(
-    answers.map(([, code]) => code),
+    responses.map(([, code]) => code),
     [POLICY_VIOLATION, POLICY_VIOLATION, POLICY_VIOLATION],
   );
 });
@@ -71,7 +71,7 @@ test('configs of another broker are refused here, the rest goes to the controlle
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const twice = resource(brokerType, '7', 'a');
-  const answers = await alter(broker, [
+  const responses = await alter(broker, [
     resource(topic, 't', 'a'),
     resource(brokerType, '2', 'a'),
     resource(topic, 'u', 'a'),
@@ -82,7 +82,7 @@ test('configs of another broker are refused here, the rest goes to the controlle
     twice,
   ]);
   assert.deepEqual(seen, [['t', 'u']]);
-  assert.deepEqual(answers, [
+  assert.deepEqual(responses, [
     ['t', POLICY_VIOLATION, 'by the controller'],
     ['2', INVALID_REQUEST, 'Unexpected broker id, expected 1, but received 2'],
     ['u', POLICY_VIOLATION, 'by the controller'],
@@ -147,14 +147,14 @@ test('configs for all brokers are checked against the settings of the broker tha
 test('the controller is not asked if this broker has decided everything', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
-  const answers = await alter(broker, [
+  const responses = await alter(broker, [
     resource(brokerType, '2', 'a'),
     resource(logger, '1'),
     resource(logger, '2', 'a'),
   ]);
   assert.deepEqual(seen, []);
   assert.deepEqual(
-    answers.map(([, code]) => code),
+    responses.map(([, code]) => code),
     [INVALID_REQUEST, 0, INVALID_REQUEST],
   );
 });
@@ -172,9 +172,9 @@ test('a request that cannot be read, or that the controller does not answer, clo
 test('a message that quotes a very long name is shortened; a name that cannot be encoded again closes the connection', async () => {
   const broker = brokerOf([]);
   const longest = 'x'.repeat(32_767);
-  const [answer] = await alter(broker, [resource(brokerType, longest, 'a')]);
-  assert.deepEqual(answer!.slice(0, 2), [longest, INVALID_REQUEST]);
-  assert.match(String(answer![2]), /^Node id must be an integer, but it is: x+\.\.\.$/);
+  const [response] = await alter(broker, [resource(brokerType, longest, 'a')]);
+  assert.deepEqual(response!.slice(0, 2), [longest, INVALID_REQUEST]);
+  assert.match(String(response![2]), /^Node id must be an integer, but it is: x+\.\.\.$/);
   const writer = new Writer();
   const request = { resources: [resource(brokerType, longest, 'a')], validateOnly: false };
   encodeIncrementalAlterConfigsRequest(writer, request, 1);
@@ -191,12 +191,12 @@ test('the time for many resources is proportional to their number, refused here 
   const broker = brokerOf([]);
   const many = (type: number, count: number) => Array.from({ length: count }, (_, id) => resource(type, `${id + 2}`));
   await assertProportional(2000, async (count) => {
-    const answers = await alter(broker, many(brokerType, count));
-    assert.ok(answers.length === count && answers.every(([, code]) => code === INVALID_REQUEST));
+    const responses = await alter(broker, many(brokerType, count));
+    assert.ok(responses.length === count && responses.every(([, code]) => code === INVALID_REQUEST));
   });
   await assertProportional(2000, async (count) => {
-    const answers = await alter(broker, [...many(topic, count), resource(brokerType, '2')]);
-    assert.ok(answers.length === count + 1 && answers.slice(0, -1).every(([, code]) => code === POLICY_VIOLATION));
+    const responses = await alter(broker, [...many(topic, count), resource(brokerType, '2')]);
+    assert.ok(responses.length === count + 1 && responses.slice(0, -1).every(([, code]) => code === POLICY_VIOLATION));
   });
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
-import type { PartitionQuestion, ProducerDescription, ProducersItem } from '#engine/broker/partition-questions.ts';
+import type { PartitionRequest, ProducerDescription, ProducersItem } from '#engine/broker/partition-questions.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeProducersResponse } from '#engine/protocol/generated/describe-producers-response.js';
@@ -20,10 +20,10 @@ function producer(id: number): ProducerDescription {
 
 /** An owner whose partitions have `count` producers each. */
 function ownerWith(count: number) {
-  return (_owner: number, question: PartitionQuestion) =>
-    (question.items as readonly ProducersItem[]).map(({ skip }) => ({
+  return (_owner: number, request: PartitionRequest) =>
+    (request.items as readonly ProducersItem[]).map(({ skip }) => ({
       errorCode: 0,
-      producers: Array.from({ length: Math.min(Math.max(count - skip, 0), limits.producersPerAnswer) }, (_, i) =>
+      producers: Array.from({ length: Math.min(Math.max(count - skip, 0), limits.producersPerResponse) }, (_, i) =>
         producer(skip + i),
       ),
     }));
@@ -34,15 +34,15 @@ async function describeProducers(broker: FakeBroker, topics: { name: string; par
 }
 
 test('producers are listed by partition; what is not there is said so', async () => {
-  const broker = new FakeBroker({ answer: ownerWith(1) });
+  const broker = new FakeBroker({ respond: ownerWith(1) });
   broker.addTopic('a');
-  const answer = await describeProducers(broker, [
+  const response = await describeProducers(broker, [
     { name: 'a', partitionIndexes: [0, 7, 0] },
     { name: 'nope', partitionIndexes: [0] },
     { name: 'bad name', partitionIndexes: [0] },
   ]);
   assert.deepEqual(
-    answer.topics.map(({ partitions }) => partitions.map((one) => [one.errorCode, one.activeProducers.length])),
+    response.topics.map(({ partitions }) => partitions.map((one) => [one.errorCode, one.activeProducers.length])),
     [
       [
         [0, 1],
@@ -53,7 +53,7 @@ test('producers are listed by partition; what is not there is said so', async ()
       [[errorCode.INVALID_TOPIC_EXCEPTION, 0]],
     ],
   );
-  const [first] = answer.topics[0]!.partitions[0]!.activeProducers;
+  const [first] = response.topics[0]!.partitions[0]!.activeProducers;
   assert.deepEqual(
     { ...first, unknownTaggedFields: [] },
     {
@@ -66,29 +66,29 @@ test('producers are listed by partition; what is not there is said so', async ()
       unknownTaggedFields: [],
     },
   );
-  assert.equal(answer.topics[0]!.partitions[1]!.errorMessage, null);
-  assert.match(answer.topics[2]!.partitions[0]!.errorMessage!, /bad name/);
+  assert.equal(response.topics[0]!.partitions[1]!.errorMessage, null);
+  assert.match(response.topics[2]!.partitions[0]!.errorMessage!, /bad name/);
 });
 
 test('many producers come in pieces, one partition a message', async () => {
-  const count = 2 * limits.producersPerAnswer + 5;
-  const broker = new FakeBroker({ shards: 1, answer: ownerWith(count) });
+  const count = 2 * limits.producersPerResponse + 5;
+  const broker = new FakeBroker({ shards: 1, respond: ownerWith(count) });
   broker.addTopic('a', { partitions: 2 });
-  const answer = await describeProducers(broker, [{ name: 'a', partitionIndexes: [0, 1] }]);
-  for (const { activeProducers } of answer.topics[0]!.partitions) {
+  const response = await describeProducers(broker, [{ name: 'a', partitionIndexes: [0, 1] }]);
+  for (const { activeProducers } of response.topics[0]!.partitions) {
     assert.equal(new Set(activeProducers.map(({ producerId }) => producerId)).size, count);
   }
-  assert.equal(broker.questions.length, 6);
-  for (const { question } of broker.questions) assert.equal(question.items.length, 1);
+  assert.equal(broker.requests.length, 6);
+  for (const { request } of broker.requests) assert.equal(request.items.length, 1);
 });
 
 test('a partition that is named again and again is asked once, and answered so often as is not too much', async () => {
-  const broker = new FakeBroker({ answer: ownerWith(1000) });
+  const broker = new FakeBroker({ respond: ownerWith(1000) });
   broker.addTopic('a');
   const often = 5000;
-  const answer = await describeProducers(broker, [{ name: 'a', partitionIndexes: new Array<number>(often).fill(0) }]);
-  assert.equal(broker.questions.length, 1);
-  const { partitions } = answer.topics[0]!;
+  const response = await describeProducers(broker, [{ name: 'a', partitionIndexes: new Array<number>(often).fill(0) }]);
+  assert.equal(broker.requests.length, 1);
+  const { partitions } = response.topics[0]!;
   const full = partitions.filter(({ activeProducers }) => activeProducers.length === 1000);
   assert.equal(full.length, 1 + Math.floor(limits.producersRepeated / 1000));
   const rest = partitions.slice(full.length);

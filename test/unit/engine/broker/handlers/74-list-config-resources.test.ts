@@ -8,9 +8,9 @@ import { brokerView, FakeBroker } from '../../../../support/worlds/fake-broker-s
 
 async function list(broker: FakeBroker, version: number, resourceTypes: number[] = []) {
   const request = version === 0 ? {} : { resourceTypes };
-  const answer = (await broker.call(apiKey.ListConfigResources, version, request)) as ListConfigResourcesResponse;
-  const found = answer.configResources.map(({ resourceName, resourceType }) => `${resourceType}:${resourceName}`);
-  return { code: answer.errorCode, found: found.sort() };
+  const response = (await broker.call(apiKey.ListConfigResources, version, request)) as ListConfigResourcesResponse;
+  const found = response.configResources.map(({ resourceName, resourceType }) => `${resourceType}:${resourceName}`);
+  return { code: response.errorCode, found: found.sort() };
 }
 
 function populated(): FakeBroker {

@@ -17,11 +17,11 @@ async function describe(broker: FakeBroker, names: readonly string[], limit: num
     responsePartitionLimit: limit,
     cursor: cursor === undefined ? null : { topicName: cursor[0], partitionIndex: cursor[1] },
   };
-  const answer = (await broker.call(apiKey.DescribeTopicPartitions, 0, request)) as DescribeTopicPartitionsResponse;
-  const { nextCursor } = answer;
+  const response = (await broker.call(apiKey.DescribeTopicPartitions, 0, request)) as DescribeTopicPartitionsResponse;
+  const { nextCursor } = response;
   return {
-    answer,
-    topics: answer.topics.map((one) => [
+    response,
+    topics: response.topics.map((one) => [
       one.name,
       one.errorCode === 0 ? one.partitions.map(({ partitionIndex }) => partitionIndex) : one.errorCode,
     ]),
@@ -51,8 +51,8 @@ test('all topics in the order of their names, in pages that fit the limit', asyn
   const exact = await describe(broker, [], 5);
   assert.equal(exact.next, null);
   for (const limit of [0, -1]) {
-    const least = await describe(broker, [], limit);
-    assert.deepEqual([least.topics, least.next], [[['a', [0]]], ['a', 1]]);
+    const min = await describe(broker, [], limit);
+    assert.deepEqual([min.topics, min.next], [[['a', [0]]], ['a', 1]]);
   }
 });
 
@@ -77,13 +77,14 @@ test('pages put together are everything, once', async () => {
     const seen: string[] = [];
     let cursor: At | undefined;
     do {
-      const { answer } = await describe(broker, [], limit, cursor);
-      const page = answer.topics.flatMap(({ name, partitions }) =>
+      const { response } = await describe(broker, [], limit, cursor);
+      const page = response.topics.flatMap(({ name, partitions }) =>
         partitions.map((p) => `${name}-${p.partitionIndex}`),
       );
       assert.ok(page.length >= 1 && page.length <= limit);
       seen.push(...page);
-      cursor = answer.nextCursor === null ? undefined : [answer.nextCursor.topicName, answer.nextCursor.partitionIndex];
+      cursor =
+        response.nextCursor === null ? undefined : [response.nextCursor.topicName, response.nextCursor.partitionIndex];
     } while (cursor !== undefined);
     assert.equal(seen.length, new Set(seen).size);
     assert.equal(seen.length, 79);
@@ -92,14 +93,14 @@ test('pages put together are everything, once', async () => {
 
 test('names are sorted, each once; what is missing says so', async () => {
   const broker = withTopics();
-  const { topics, answer } = await describe(broker, ['b', 'nope', 'a', 'b', 'bad name'], 20);
+  const { topics, response } = await describe(broker, ['b', 'nope', 'a', 'b', 'bad name'], 20);
   assert.deepEqual(topics, [
     ['a', [0, 1, 2]],
     ['b', [0, 1]],
     ['bad name', errorCode.INVALID_TOPIC_EXCEPTION],
     ['nope', errorCode.UNKNOWN_TOPIC_OR_PARTITION],
   ]);
-  for (const { topicAuthorizedOperations } of answer.topics) assert.equal(topicAuthorizedOperations, 3576);
+  for (const { topicAuthorizedOperations } of response.topics) assert.equal(topicAuthorizedOperations, 3576);
   assert.deepEqual((await describe(broker, ['b', 'c'], 2)).next, ['c', 0]);
 });
 
@@ -127,8 +128,8 @@ test('replicas, eligible leaders and brokers that are down', async () => {
   broker.addTopic('a', {
     state: { leader: 2, leaderEpoch: 4, replicas: [1, 2], isr: [2], elr: [1], lastKnownElr: [2] },
   });
-  const { answer } = await describe(broker, ['a'], 9);
-  const { unknownTaggedFields: _, ...partition } = answer.topics[0]!.partitions[0]!;
+  const { response } = await describe(broker, ['a'], 9);
+  const { unknownTaggedFields: _, ...partition } = response.topics[0]!.partitions[0]!;
   assert.deepEqual(partition, {
     errorCode: errorCode.NONE,
     partitionIndex: 0,
@@ -151,17 +152,17 @@ test('a partition that is written meanwhile is described as it was at one moment
   const context = { version: 0, peer: broker.peer, identity: broker.peer.identity, access: freeAccess } as Request;
   for (let at = 1, isWritten = true; isWritten; at++) {
     broker.write('a', 0, before);
-    let answer: Parameters<Parameters<typeof handleDescribeTopicPartitions>[3]>[0] = {};
+    let response: Parameters<Parameters<typeof handleDescribeTopicPartitions>[3]>[0] = {};
     isWritten = interruptedRead(
       at,
       () => {
         handleDescribeTopicPartitions(request as never, context, broker.services, (given) => {
-          answer = given;
+          response = given;
         });
       },
       () => broker.write('a', 0, after),
     );
-    const told = answer.topics![0]!.partitions![0]!;
+    const told = response.topics![0]!.partitions![0]!;
     const state = {
       leader: told.leaderId,
       leaderEpoch: told.leaderEpoch,

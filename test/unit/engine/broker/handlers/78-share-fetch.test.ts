@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { acknowledgeType, type ShareQuestion, succeeded } from '#engine/protocol/share-calls.ts';
+import { acknowledgeType, type SharePartitionRequest, succeeded } from '#engine/protocol/share-calls.ts';
 import type { Authorizer } from '#engine/security/authorizer.ts';
 import { type Call, ShareMember } from '../../../../support/clients/share-member.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
@@ -18,10 +18,10 @@ function setUp(allowed: readonly string[], shareVersion = 2): { member: ShareMem
   broker.addTopic('jobs');
   const { topics, shares } = broker.services;
   const steps: string[] = [];
-  const answers: Partial<Record<ShareQuestion['step'], unknown>> = { opened: 0, fetch: [], progress: [null] };
-  shares.ask = (_owner, { step }, answered) => {
+  const responses: Partial<Record<SharePartitionRequest['step'], unknown>> = { opened: 0, fetch: [], progress: [null] };
+  shares.ask = (_owner, { step }, onResponse) => {
     if (step !== 'opened') steps.push(step);
-    answered((answers[step] ?? [succeeded]) as never);
+    onResponse((responses[step] ?? [succeeded]) as never);
   };
   const topicId = topics.idOf(topics.findByNameString('jobs'));
   return { member: new ShareMember(broker.call.bind(broker) as Call, 'workers', 'a', topicId), steps };
@@ -33,8 +33,8 @@ test('without Read on the group, or with share groups off, both requests are ref
     [setUp(['Read Topic', 'Read Group'], 0), errorCode.UNSUPPORTED_VERSION],
   ] as const;
   for (const [{ member, steps }, code] of cases) {
-    const answers = [await member.fetch(), await member.acknowledge(accepted)];
-    assert.deepEqual([answers.map((answer) => answer.errorCode), steps], [[code, code], []]);
+    const responses = [await member.fetch(), await member.acknowledge(accepted)];
+    assert.deepEqual([responses.map((response) => response.errorCode), steps], [[code, code], []]);
   }
 });
 

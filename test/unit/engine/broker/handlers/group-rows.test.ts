@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import { messageLimits } from '#engine/base/limits.ts';
-import type { GroupAnswer, GroupQuestion } from '#engine/broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '#engine/broker/group-questions.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -66,16 +66,16 @@ const cases: Readonly<Record<string, GroupCase>> = {
 };
 
 /** Every error code of an answer that is not 0. */
-function codesIn(answer: unknown): number[] {
-  if (Array.isArray(answer)) return answer.flatMap(codesIn);
-  if (typeof answer !== 'object' || answer === null) return [];
-  return Object.entries(answer).flatMap(([field, value]) =>
+function codesIn(response: unknown): number[] {
+  if (Array.isArray(response)) return response.flatMap(codesIn);
+  if (typeof response !== 'object' || response === null) return [];
+  return Object.entries(response).flatMap(([field, value]) =>
     field === 'errorCode' ? (value === 0 ? [] : [value as number]) : codesIn(value),
   );
 }
 
-function brokerOf(answer: { errorCode: number; reply: null } | undefined): { broker: FakeBroker; topicId: string } {
-  const broker = new FakeBroker({ groups: () => answer, features: { 'group.version': 1 } });
+function brokerOf(response: { errorCode: number; reply: null } | undefined): { broker: FakeBroker; topicId: string } {
+  const broker = new FakeBroker({ groups: () => response, features: { 'group.version': 1 } });
   broker.addTopic('__consumer_offsets', { partitions: 1 });
   return { broker, topicId: broker.addTopic('t') };
 }
@@ -86,8 +86,8 @@ for (const [name, { key, message }] of Object.entries(cases)) {
     for (let version = minVersion; version <= maxVersion; version++) {
       for (const code of [errorCode.COORDINATOR_LOAD_IN_PROGRESS, errorCode.NOT_COORDINATOR]) {
         const { broker, topicId } = brokerOf({ errorCode: code, reply: null });
-        const answer = await broker.call(key, version, message(version, topicId));
-        assert.deepEqual(codesIn(answer), expectedOf(name, code), `version ${version}`);
+        const response = await broker.call(key, version, message(version, topicId));
+        assert.deepEqual(codesIn(response), expectedOf(name, code), `version ${version}`);
       }
     }
   });
@@ -95,8 +95,8 @@ for (const [name, { key, message }] of Object.entries(cases)) {
   test(`${name}: a shard that died is no coordinator that is there`, async () => {
     const { maxVersion } = apiRow(key)!;
     const { broker, topicId } = brokerOf(undefined);
-    const answer = await broker.call(key, maxVersion, message(maxVersion, topicId));
-    assert.deepEqual(codesIn(answer), [errorCode.COORDINATOR_NOT_AVAILABLE]);
+    const response = await broker.call(key, maxVersion, message(maxVersion, topicId));
+    assert.deepEqual(codesIn(response), [errorCode.COORDINATOR_NOT_AVAILABLE]);
   });
 }
 
@@ -109,28 +109,28 @@ function expectedOf(name: string, code: number): number[] {
 
 test('a SyncGroup of version 5 that names no protocol is refused before anybody is asked', async () => {
   const { broker } = brokerOf(undefined);
-  const answer = await broker.call(apiKey.SyncGroup, 5, { groupId: 'g', generationId: 1, memberId: 'm' });
-  assert.deepEqual(codesIn(answer), [errorCode.INCONSISTENT_GROUP_PROTOCOL]);
+  const response = await broker.call(apiKey.SyncGroup, 5, { groupId: 'g', generationId: 1, memberId: 'm' });
+  assert.deepEqual(codesIn(response), [errorCode.INCONSISTENT_GROUP_PROTOCOL]);
 });
 
 test('clients write to internal topics only by the name of the administrator', async () => {
   const broker = new FakeBroker();
   broker.addTopic('__consumer_offsets', { isInternal: true });
   const topicData = [{ name: '__consumer_offsets', partitionData: [{ index: 0, records: null }] }];
-  const answer = await broker.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 1000, topicData });
-  assert.deepEqual(codesIn(answer), [errorCode.INVALID_TOPIC_EXCEPTION]);
+  const response = await broker.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 1000, topicData });
+  assert.deepEqual(codesIn(response), [errorCode.INVALID_TOPIC_EXCEPTION]);
 });
 
 test('an answer may name more than a call of a function takes arguments', async () => {
   const many = 150_000;
-  const answered = (question: GroupQuestion): GroupAnswer => {
-    const { call } = question;
+  const onResponse = (request: GroupRequest): GroupResponse => {
+    const { call } = request;
     if (call.api === 'offsetCommit') return { errorCode: 0, reply: { topics: call.request.topics } };
     if (call.api === 'offsetDelete') return { errorCode: 0, reply: { topics: call.request.topics } };
     if (call.api === 'deleteGroups') return { errorCode: 0, reply: call.groupIds.map((groupId) => ({ groupId })) };
     return { errorCode: 0, reply: Array.from({ length: many }, (_, index) => ({ groupId: `g${index}` })) };
   };
-  const broker = new FakeBroker({ groups: (_owner, question) => answered(question) });
+  const broker = new FakeBroker({ groups: (_owner, request) => onResponse(request) });
   broker.addTopic('__consumer_offsets', { partitions: 1 });
   broker.addTopic('t');
   const partitions = Array.from({ length: many }, () => ({ partitionIndex: 0, committedOffset: 1n }));
@@ -161,12 +161,12 @@ test('a group that is named again and again is described again up to a limit', a
   broker.addTopic('__consumer_offsets', { partitions: 1 });
   const often = 10_000;
   const groups = [...Array.from({ length: often }, () => 'g'), 'h'];
-  const answer = (await broker.call(apiKey.DescribeGroups, 5, { groups })) as DescribeGroupsResponse;
-  const told = answer.groups.filter((group) => group.members.length === 1);
-  assert.equal(answer.groups.length, often + 1);
+  const response = (await broker.call(apiKey.DescribeGroups, 5, { groups })) as DescribeGroupsResponse;
+  const told = response.groups.filter((group) => group.members.length === 1);
+  assert.equal(response.groups.length, often + 1);
   assert.equal(told.length, 2 + Math.floor(messageLimits.repeatedBytes / 200_000));
   assert.equal(told.at(-1)!.groupId, 'h');
-  assert.equal(answer.groups.at(-2)!.errorCode, errorCode.INVALID_REQUEST);
+  assert.equal(response.groups.at(-2)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
 test('the same holds for a group of the consumer protocol', async () => {
@@ -181,37 +181,37 @@ test('the same holds for a group of the consumer protocol', async () => {
   });
   broker.addTopic('__consumer_offsets', { partitions: 1 });
   const groupIds = Array.from({ length: 1000 }, () => 'g');
-  const answer = (await broker.call(apiKey.ConsumerGroupDescribe, 1, { groupIds })) as ConsumerGroupDescribeResponse;
-  const told = answer.groups.filter((group) => group.members.length === 1);
+  const response = (await broker.call(apiKey.ConsumerGroupDescribe, 1, { groupIds })) as ConsumerGroupDescribeResponse;
+  const told = response.groups.filter((group) => group.members.length === 1);
   assert.ok(told.length > 1 && told.length <= 2 + messageLimits.repeatedBytes / 400_000);
-  assert.equal(answer.groups.at(-1)!.errorCode, errorCode.INVALID_REQUEST);
+  assert.equal(response.groups.at(-1)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
 test('however many groups a request names, those who keep them are asked about many at a time, and are done with these first', async () => {
-  const questions: GroupQuestion[] = [];
+  const requests: GroupRequest[] = [];
   let waiting = 0;
   const broker = new FakeBroker({
-    groups: (_owner, question) => {
-      questions.push(question);
+    groups: (_owner, request) => {
+      requests.push(request);
       waiting += 1;
       return 'wait';
     },
   });
   broker.addTopic('__consumer_offsets', { partitions: 2 });
   const groups = Array.from({ length: 10_000 }, (_, index) => ({ groupId: `g${index}`, topics: null }));
-  const answering = broker.call(apiKey.OffsetFetch, 8, { groups });
-  while (questions.length === 0) await new Promise((resolve) => setImmediate(resolve));
+  const responding = broker.call(apiKey.OffsetFetch, 8, { groups });
+  while (requests.length === 0) await new Promise((resolve) => setImmediate(resolve));
   for (let one = broker.waitingCalls.shift(); one !== undefined; one = broker.waitingCalls.shift()) {
     assert.ok(waiting <= 2);
     waiting -= 1;
-    const { call } = one.question;
+    const { call } = one.request;
     assert.ok(call.api === 'offsetFetch');
-    one.answer({ errorCode: 0, reply: call.requests.map(({ groupId }) => ({ groupId, topics: [] })) });
+    one.respond({ errorCode: 0, reply: call.requests.map(({ groupId }) => ({ groupId, topics: [] })) });
   }
-  const answer = (await answering) as OffsetFetchResponse;
+  const response = (await responding) as OffsetFetchResponse;
   assert.deepEqual(
-    answer.groups.map(({ groupId }) => groupId),
+    response.groups.map(({ groupId }) => groupId),
     groups.map(({ groupId }) => groupId),
   );
-  assert.ok(questions.length <= groups.length / groupLimits.groupsPerCall + 2);
+  assert.ok(requests.length <= groups.length / groupLimits.groupsPerCall + 2);
 });

@@ -19,8 +19,8 @@ function setUp() {
   broker.addTopic('__consumer_offsets', { partitions: 1 });
   const describe = async (...ids: string[]): Promise<number[]> => {
     const groups = ids.map((groupId) => ({ groupId, topics: null }));
-    const answer = await broker.call(apiKey.DescribeShareGroupOffsets, 1, { groups });
-    return (answer as DescribeShareGroupOffsetsResponse).groups.map((group) => group.errorCode);
+    const response = await broker.call(apiKey.DescribeShareGroupOffsets, 1, { groups });
+    return (response as DescribeShareGroupOffsetsResponse).groups.map((group) => group.errorCode);
   };
   return { broker, asked, describe };
 }

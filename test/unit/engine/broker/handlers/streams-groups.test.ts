@@ -52,8 +52,8 @@ function brokerOf(...denied: string[]) {
 test('members need Read on their group, and to describe it needs Describe', async () => {
   const { broker, beat, describe } = brokerOf('Read Group g', 'Describe Group g');
   const update = broker.call(apiKey.StreamsGroupTopologyDescriptionUpdate, 0, { groupId: 'g' });
-  for (const answer of [await update, await beat(), await describe()])
-    assert.equal((answer as { errorCode: number }).errorCode, errorCode.GROUP_AUTHORIZATION_FAILED);
+  for (const response of [await update, await beat(), await describe()])
+    assert.equal((response as { errorCode: number }).errorCode, errorCode.GROUP_AUTHORIZATION_FAILED);
 });
 
 test('a client that may not see every topic of the topology can neither join nor describe', async () => {

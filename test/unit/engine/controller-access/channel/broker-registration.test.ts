@@ -10,7 +10,7 @@ const directory2 = 'AnotherDirectoryOfIts0';
 interface Asked {
   readonly apiKey: number;
   readonly request: Record<string, unknown>;
-  readonly answer: (response: object | null) => void;
+  readonly respond: (response: object | null) => void;
 }
 
 class Fixture {
@@ -42,9 +42,9 @@ class Fixture {
       logger: this.logger,
       registrationTimeoutMs: 60_000,
       waitsForController,
-      ask: (apiKey, request, answer) => {
+      ask: (apiKey, request, respond) => {
         const fields = typeof request === 'function' ? request(this.heartbeatVersion) : request;
-        this.asked.push({ apiKey, request: { ...fields }, answer });
+        this.asked.push({ apiKey, request: { ...fields }, respond });
       },
       imageOffset: () => this.imageOffset,
       offlineLogDirs: () => this.offlineLogDirs,
@@ -66,10 +66,10 @@ class Fixture {
 
   running(): this {
     this.registration.start();
-    this.next(70).answer({ errorCode: 0 });
+    this.next(70).respond({ errorCode: 0 });
     this.registration.ready();
-    this.next(62).answer({ errorCode: 0, brokerEpoch: 11n });
-    this.next(63).answer({ errorCode: 0, isFenced: false });
+    this.next(62).respond({ errorCode: 0, brokerEpoch: 11n });
+    this.next(63).respond({ errorCode: 0, isFenced: false });
     return this;
   }
 }
@@ -78,27 +78,27 @@ describe('broker registration', () => {
   it('registers controller and broker, and is unfenced once', () => {
     const fixture = new Fixture();
     fixture.registration.start();
-    fixture.next(70).answer({ errorCode: 41 });
+    fixture.next(70).respond({ errorCode: 41 });
     fixture.clock.advance(100);
-    fixture.next(70).answer({ errorCode: 0 });
+    fixture.next(70).respond({ errorCode: 0 });
     const registration = fixture.next(62);
     assert.equal(registration.request.previousBrokerEpoch, 7n);
-    registration.answer({ errorCode: 0, brokerEpoch: 11n });
+    registration.respond({ errorCode: 0, brokerEpoch: 11n });
     const first = fixture.next(63);
     const { brokerEpoch, currentMetadataOffset, wantFence } = first.request;
     assert.deepEqual([brokerEpoch, currentMetadataOffset, wantFence], [11n, 12n, true]);
-    first.answer({ errorCode: 0, isFenced: true });
+    first.respond({ errorCode: 0, isFenced: true });
     fixture.clock.advance(1999);
     assert.deepEqual(fixture.asked, [], 'nothing is awaited before the logs are found');
     fixture.registration.ready();
     fixture.clock.advance(0);
     const ready = fixture.next(63);
     assert.equal(ready.request.wantFence, false);
-    ready.answer({ errorCode: 0, isFenced: true });
+    ready.respond({ errorCode: 0, isFenced: true });
     fixture.clock.advance(20);
-    fixture.next(63).answer({ errorCode: 0, isFenced: false });
+    fixture.next(63).respond({ errorCode: 0, isFenced: false });
     fixture.clock.advance(2000);
-    fixture.next(63).answer({ errorCode: 0, isFenced: false });
+    fixture.next(63).respond({ errorCode: 0, isFenced: false });
     assert.deepEqual(fixture.events, ['unfenced']);
     assert.equal(fixture.registration.epoch, 11);
   });
@@ -106,16 +106,16 @@ describe('broker registration', () => {
   it('says at once that it has become ready, also when a heartbeat was under way', () => {
     const fixture = new Fixture();
     fixture.registration.start();
-    fixture.next(70).answer({ errorCode: 0 });
-    fixture.next(62).answer({ errorCode: 0, brokerEpoch: 11n });
+    fixture.next(70).respond({ errorCode: 0 });
+    fixture.next(62).respond({ errorCode: 0, brokerEpoch: 11n });
     const first = fixture.next(63);
     fixture.registration.ready();
     assert.deepEqual(fixture.asked, [], 'one request at a time');
-    first.answer({ errorCode: 0, isFenced: true });
+    first.respond({ errorCode: 0, isFenced: true });
     fixture.clock.advance(0);
     const second = fixture.next(63);
     assert.equal(second.request.wantFence, false);
-    second.answer({ errorCode: 0, isFenced: true });
+    second.respond({ errorCode: 0, isFenced: true });
     fixture.clock.advance(0);
     assert.deepEqual(fixture.asked, [], 'it was said');
   });
@@ -124,13 +124,13 @@ describe('broker registration', () => {
     const fixture = new Fixture([directory1], true);
     fixture.registration.start();
     for (let minutes = 0; minutes < 10; minutes++) {
-      fixture.next(70).answer(null);
+      fixture.next(70).respond(null);
       fixture.clock.advance(60_000);
     }
     assert.deepEqual(fixture.events, []);
-    fixture.next(70).answer({ errorCode: 0 });
+    fixture.next(70).respond({ errorCode: 0 });
     for (let tries = 0; tries < 600 && fixture.events.length === 0; tries++) {
-      fixture.next(62).answer({ errorCode: 101, brokerEpoch: -1n });
+      fixture.next(62).respond({ errorCode: 101, brokerEpoch: -1n });
       fixture.clock.advance(100);
     }
     assert.deepEqual(fixture.events, ['no controller took its registration within 60000 ms']);
@@ -139,8 +139,8 @@ describe('broker registration', () => {
   it('gives up in a cluster that is not its own', () => {
     const fixture = new Fixture();
     fixture.registration.start();
-    fixture.next(70).answer({ errorCode: 0 });
-    fixture.next(62).answer({ errorCode: 104, brokerEpoch: -1n });
+    fixture.next(70).respond({ errorCode: 0 });
+    fixture.next(62).respond({ errorCode: 104, brokerEpoch: -1n });
     fixture.clock.advance(10_000);
     assert.deepEqual(fixture.events, ['INCONSISTENT_CLUSTER_ID']);
     assert.deepEqual(fixture.asked, []);
@@ -153,8 +153,8 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, []);
     fixture.mayHeartbeat = true;
     fixture.clock.advance(2000);
-    fixture.next(63).answer({ errorCode: 77 });
-    fixture.next(62).answer({ errorCode: 0, brokerEpoch: 30n });
+    fixture.next(63).respond({ errorCode: 77 });
+    fixture.next(62).respond({ errorCode: 0, brokerEpoch: 30n });
     assert.equal(fixture.next(63).request.brokerEpoch, 30n);
   });
 
@@ -163,7 +163,7 @@ describe('broker registration', () => {
     const beat = (times: number, response: object | null) => {
       for (let time = 0; time < times; time++) {
         fixture.clock.advance(2000);
-        fixture.next(63).answer(response);
+        fixture.next(63).respond(response);
       }
       return [fixture.registration.lacksController, ...fixture.logger.lines.splice(0).map(({ level }) => level)];
     };
@@ -181,9 +181,9 @@ describe('broker registration', () => {
     fixture.clock.advance(0);
     const first = fixture.next(63);
     assert.equal(first.request.wantShutDown, true);
-    first.answer({ errorCode: 0, isFenced: false, shouldShutDown: false });
+    first.respond({ errorCode: 0, isFenced: false, shouldShutDown: false });
     fixture.clock.advance(20);
-    fixture.next(63).answer({ errorCode: 0, isFenced: true, shouldShutDown: true });
+    fixture.next(63).respond({ errorCode: 0, isFenced: true, shouldShutDown: true });
     assert.deepEqual(fixture.events, ['unfenced', 'left']);
 
     const slow = new Fixture().running();
@@ -191,7 +191,7 @@ describe('broker registration', () => {
     slow.clock.advance(0);
     const pending = slow.next(63);
     slow.clock.advance(1000);
-    pending.answer({ errorCode: 0, isFenced: true, shouldShutDown: true });
+    pending.respond({ errorCode: 0, isFenced: true, shouldShutDown: true });
     assert.deepEqual(slow.events, ['unfenced', 'left']);
   });
 
@@ -201,7 +201,7 @@ describe('broker registration', () => {
     fixture.clock.advance(0);
     const startMs = fixture.clock.monotonicMs();
     while (!fixture.events.includes('left')) {
-      fixture.next(63).answer({ errorCode: 0, isFenced: false, shouldShutDown: false });
+      fixture.next(63).respond({ errorCode: 0, isFenced: false, shouldShutDown: false });
       fixture.clock.advance(20);
       assert.ok(fixture.clock.monotonicMs() - startMs <= 300_020);
     }
@@ -211,13 +211,13 @@ describe('broker registration', () => {
   it('gives up when no controller takes it in time', () => {
     const fixture = new Fixture();
     fixture.registration.start();
-    fixture.next(70).answer({ errorCode: 0 });
+    fixture.next(70).respond({ errorCode: 0 });
     for (let tries = 0; tries < 599; tries++) {
-      fixture.next(62).answer({ errorCode: 101, brokerEpoch: -1n });
+      fixture.next(62).respond({ errorCode: 101, brokerEpoch: -1n });
       fixture.clock.advance(100);
     }
     assert.deepEqual(fixture.events, []);
-    fixture.next(62).answer(null);
+    fixture.next(62).respond(null);
     fixture.clock.advance(100);
     assert.equal(fixture.events.length, 1);
     fixture.clock.advance(10_000);
@@ -252,7 +252,7 @@ describe('broker registration', () => {
       fixture.registration.imageChanged(seen, latest);
       fixture.registration.imageChanged(seen, latest);
       fixture.clock.advance(0);
-      fixture.next(62).answer({ errorCode: 0, brokerEpoch: 30n });
+      fixture.next(62).respond({ errorCode: 0, brokerEpoch: 30n });
       assert.equal(fixture.next(63).request.brokerEpoch, 30n);
       assert.equal(fixture.registration.epoch, 30);
     }
@@ -270,11 +270,11 @@ describe('broker registration', () => {
     assert.deepEqual(first.request.cordonedLogDirs, [directory1]);
     publish([]);
     assert.deepEqual(fixture.asked, [], 'the first heartbeat is not answered yet');
-    first.answer({ errorCode: 0, isFenced: false });
+    first.respond({ errorCode: 0, isFenced: false });
     fixture.clock.advance(0);
     const second = fixture.next(63);
     assert.deepEqual(second.request.cordonedLogDirs, []);
-    second.answer({ errorCode: 0, isFenced: false });
+    second.respond({ errorCode: 0, isFenced: false });
     publish([]);
     assert.deepEqual(fixture.asked, [], 'nothing changed');
   });
@@ -307,7 +307,7 @@ describe('broker registration', () => {
     const registration = fixture.next(62);
     assert.deepEqual(registration.request.logDirs, [directory1]);
     fixture.offlineLogDirs = [directory1];
-    registration.answer({ errorCode: 77 });
+    registration.respond({ errorCode: 77 });
     fixture.clock.advance(100);
     assert.deepEqual(fixture.next(62).request.logDirs, []);
   });
@@ -319,8 +319,8 @@ describe('broker registration', () => {
     fixture.registration.imageChanged(undefined, latest);
     fixture.clock.advance(100);
     assert.deepEqual(fixture.asked, []);
-    heartbeat.answer({ errorCode: 0, isFenced: false });
-    fixture.next(62).answer({ errorCode: 0, brokerEpoch: 30n });
+    heartbeat.respond({ errorCode: 0, isFenced: false });
+    fixture.next(62).respond({ errorCode: 0, brokerEpoch: 30n });
     fixture.next(63);
   });
 
@@ -335,11 +335,11 @@ describe('broker registration', () => {
     fixture.registration.directoryFailed();
     fixture.clock.advance(0);
     assert.deepEqual(fixture.asked, [], 'one request at a time');
-    first.answer({ errorCode: 0, isFenced: false });
+    first.respond({ errorCode: 0, isFenced: false });
     fixture.clock.advance(0);
     const second = fixture.next(63);
     assert.deepEqual(second.request.offlineLogDirs, [directory1, directory2]);
-    second.answer({ errorCode: 0, isFenced: false });
+    second.respond({ errorCode: 0, isFenced: false });
     fixture.clock.advance(1999);
     assert.deepEqual(fixture.asked, [], 'it was said');
   });
@@ -347,12 +347,12 @@ describe('broker registration', () => {
   it('leaves also when it was about to register again', () => {
     const fixture = new Fixture().running();
     fixture.clock.advance(2000);
-    fixture.next(63).answer({ errorCode: 102 });
+    fixture.next(63).respond({ errorCode: 102 });
     fixture.registration.leave(1000, () => fixture.events.push('left'));
-    fixture.next(62).answer({ errorCode: 0, brokerEpoch: 30n });
+    fixture.next(62).respond({ errorCode: 0, brokerEpoch: 30n });
     const last = fixture.next(63);
     assert.deepEqual([last.request.wantShutDown, last.request.brokerEpoch], [true, 30n]);
-    last.answer({ errorCode: 0, isFenced: true, shouldShutDown: true });
+    last.respond({ errorCode: 0, isFenced: true, shouldShutDown: true });
     assert.deepEqual(fixture.events, ['unfenced', 'left']);
   });
 
@@ -360,8 +360,8 @@ describe('broker registration', () => {
     const fixture = new Fixture();
     fixture.heartbeatVersion = 0;
     fixture.registration.start();
-    fixture.next(70).answer({ errorCode: 35 });
-    fixture.next(62).answer({ errorCode: 0, brokerEpoch: 11n });
+    fixture.next(70).respond({ errorCode: 35 });
+    fixture.next(62).respond({ errorCode: 0, brokerEpoch: 11n });
     const { request } = fixture.next(63);
     assert.equal('offlineLogDirs' in request || 'cordonedLogDirs' in request, false);
   });

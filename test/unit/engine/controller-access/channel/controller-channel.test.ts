@@ -22,7 +22,7 @@ interface Sent {
   readonly version: number;
   readonly body: Uint8Array;
   readonly timeoutMs: number;
-  readonly answer: (body: Uint8Array | null) => void;
+  readonly respond: (body: Uint8Array | null) => void;
 }
 
 /** A broker that knows controllers 2 and 3, and where it can be told who leads. */
@@ -44,8 +44,8 @@ class Fixture {
     nodeOf: (id) => (this.unknown.has(id) ? undefined : { id, host: 'h', port: 9000 + id }),
     isOwnActive: () => this.isOwnActive,
     connect: (node) => ({
-      send: (apiKey, version, body, timeoutMs, answer) => {
-        this.sent.push({ to: node.id, apiKey, version, body, timeoutMs, answer });
+      send: (apiKey, version, body, timeoutMs, respond) => {
+        this.sent.push({ to: node.id, apiKey, version, body, timeoutMs, respond });
       },
       close: () => this.closed.push(node.id),
     }),
@@ -60,8 +60,15 @@ class Fixture {
       timeoutMs: 10_000,
       encode: (version) => Uint8Array.of(name, version),
       askOwn: (respond) => {
-        const answer = (body: Uint8Array | null): void => respond(2, body);
-        this.sent.push({ to: 1, apiKey: heartbeat, version: 2, body: Uint8Array.of(name), timeoutMs: 0, answer });
+        const reply = (body: Uint8Array | null): void => respond(2, body);
+        this.sent.push({
+          to: 1,
+          apiKey: heartbeat,
+          version: 2,
+          body: Uint8Array.of(name),
+          timeoutMs: 0,
+          respond: reply,
+        });
       },
       isMisdirected: (_version, body) => body[0] === notController[0],
       done: (outcome) => this.outcomes.push(`${name} ${textOf(outcome)}`),
@@ -80,7 +87,7 @@ class Fixture {
 
   /** Answers the question for versions. */
   negotiated(to: number, maxVersion = 2): this {
-    this.next(to, apiVersions).answer(versions([{ apiKey: heartbeat, minVersion: 0, maxVersion }]));
+    this.next(to, apiVersions).respond(versions([{ apiKey: heartbeat, minVersion: 0, maxVersion }]));
     return this;
   }
 }
@@ -103,10 +110,10 @@ describe('the channel to the active controller', () => {
     fixture.negotiated(2, 1);
     const [first, second] = fixture.sent.splice(0);
     assert.deepEqual([first?.version, [...first!.body], [...second!.body]], [1, [7, 1], [8, 1]]);
-    first!.answer(Uint8Array.of(0));
-    second!.answer(Uint8Array.of(0));
+    first!.respond(Uint8Array.of(0));
+    second!.respond(Uint8Array.of(0));
     fixture.request(9);
-    fixture.next(2, heartbeat).answer(Uint8Array.of(3));
+    fixture.next(2, heartbeat).respond(Uint8Array.of(3));
     assert.deepEqual(fixture.outcomes, ['7 answered 1 0', '8 answered 1 0', '9 answered 1 3']);
     assert.deepEqual([fixture.channel.size, fixture.closed], [0, []]);
   });
@@ -126,7 +133,7 @@ describe('the channel to the active controller', () => {
     fixture.request(2);
     fixture.negotiated(2);
     const [first] = fixture.sent.splice(0);
-    first!.answer(notController);
+    first!.respond(notController);
     assert.deepEqual([fixture.closed, fixture.outcomes], [[2], []]);
     fixture.leaderId = 3;
     fixture.clock.advance(limits.retryBackoffMs * 1.2);
@@ -139,7 +146,7 @@ describe('the channel to the active controller', () => {
         [3, 2],
       ],
     );
-    for (const each of again) each.answer(Uint8Array.of(0));
+    for (const each of again) each.respond(Uint8Array.of(0));
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0', '2 answered 2 0']);
   });
 
@@ -149,12 +156,12 @@ describe('the channel to the active controller', () => {
     fixture.request(2);
     fixture.negotiated(2);
     const [first, second] = fixture.sent.splice(0);
-    first!.answer(null);
-    second!.answer(Uint8Array.of(9));
+    first!.respond(null);
+    second!.respond(Uint8Array.of(9));
     assert.deepEqual(fixture.outcomes, []);
     fixture.clock.advance(limits.retryBackoffMs * 1.2);
     fixture.negotiated(2);
-    for (const each of fixture.sent.splice(0)) each.answer(Uint8Array.of(0));
+    for (const each of fixture.sent.splice(0)) each.respond(Uint8Array.of(0));
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0', '2 answered 2 0']);
   });
 
@@ -169,8 +176,8 @@ describe('the channel to the active controller', () => {
     fixture.leaderId = 3;
     fixture.channel.leaderChanged();
     fixture.negotiated(3);
-    fixture.next(3, heartbeat).answer(Uint8Array.of(0));
-    late.answer(Uint8Array.of(9));
+    fixture.next(3, heartbeat).respond(Uint8Array.of(0));
+    late.respond(Uint8Array.of(9));
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0']);
   });
 
@@ -201,14 +208,14 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.sent, []);
     fixture.unknown.clear();
     fixture.clock.advance(100);
-    fixture.next(2, apiVersions).answer(versions([], 35));
+    fixture.next(2, apiVersions).respond(versions([], 35));
     fixture.clock.advance(100);
-    fixture.next(2, apiVersions).answer(Uint8Array.of(0));
+    fixture.next(2, apiVersions).respond(Uint8Array.of(0));
     fixture.clock.advance(200);
-    fixture.next(2, apiVersions).answer(null);
+    fixture.next(2, apiVersions).respond(null);
     fixture.clock.advance(400);
     fixture.negotiated(2);
-    fixture.next(2, heartbeat).answer(Uint8Array.of(0));
+    fixture.next(2, heartbeat).respond(Uint8Array.of(0));
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0']);
   });
 
@@ -219,18 +226,18 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.sent, [], 'it is elected and has not begun');
     fixture.isOwnActive = true;
     fixture.channel.leaderChanged();
-    fixture.next(1, heartbeat).answer(Uint8Array.of(5));
+    fixture.next(1, heartbeat).respond(Uint8Array.of(5));
     fixture.request(2);
     const last = fixture.next(1, heartbeat);
     fixture.isOwnActive = false;
     fixture.leaderId = 3;
-    last.answer(notController);
+    last.respond(notController);
     fixture.clock.advance(100);
     fixture.negotiated(3);
-    fixture.next(3, heartbeat).answer(Uint8Array.of(6));
+    fixture.next(3, heartbeat).respond(Uint8Array.of(6));
     fixture.isOwnActive = true;
     fixture.request(3);
-    fixture.next(1, heartbeat).answer(null);
+    fixture.next(1, heartbeat).respond(null);
     assert.deepEqual(fixture.outcomes, ['1 answered 2 5', '2 answered 2 6', '3 malformed']);
   });
 
@@ -242,10 +249,10 @@ describe('the channel to the active controller', () => {
     const slow = fixture.next(2, heartbeat);
     assert.equal(slow.timeoutMs, 600);
     fixture.clock.advance(600);
-    slow.answer(Uint8Array.of(0));
+    slow.respond(Uint8Array.of(0));
     assert.deepEqual(fixture.outcomes, ['1 timed-out']);
     fixture.request(2);
-    fixture.next(2, heartbeat).answer(Uint8Array.of(0));
+    fixture.next(2, heartbeat).respond(Uint8Array.of(0));
     assert.deepEqual(fixture.outcomes, ['1 timed-out', '2 answered 2 0']);
   });
 
@@ -256,19 +263,19 @@ describe('the channel to the active controller', () => {
     fixture.request(2, { bytes: 1 });
     assert.deepEqual(fixture.outcomes.splice(0), ['0 refused', '2 refused']);
     fixture.negotiated(2);
-    fixture.next(2, heartbeat).answer(Uint8Array.of(0));
+    fixture.next(2, heartbeat).respond(Uint8Array.of(0));
     fixture.outcomes.splice(0);
     for (let name = 0; name <= limits.requests; name++) fixture.request(name, { bytes: 0 });
     assert.deepEqual(fixture.outcomes.splice(0), [`${limits.requests} refused`]);
-    let answered = 0;
+    let responded = 0;
     while (fixture.sent.length > 0) {
       assert.ok(fixture.sent.length <= limits.inFlight);
       for (const each of fixture.sent.splice(0, 10)) {
-        each.answer(Uint8Array.of(0));
-        answered += 1;
+        each.respond(Uint8Array.of(0));
+        responded += 1;
       }
     }
-    assert.equal(answered, limits.requests);
+    assert.equal(responded, limits.requests);
   });
 
   it('refuses what waits, and what comes, when it is closed', () => {

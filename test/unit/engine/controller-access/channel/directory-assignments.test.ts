@@ -26,7 +26,7 @@ const placed = { leader: 1, replicas: [2, 1], isr: [1], directories: [unassigned
 class Fixture {
   readonly broker = new FakeBroker();
   readonly clock = new SteppedClock();
-  readonly asked: { request: AssignReplicasToDirsRequest; answer: (body: Uint8Array | null) => void }[] = [];
+  readonly asked: { request: AssignReplicasToDirsRequest; respond: (body: Uint8Array | null) => void }[] = [];
   readonly failures: unknown[] = [];
   areAssigned = true;
   readonly assignments = new DirectoryAssignments({
@@ -37,9 +37,9 @@ class Fixture {
     directoryIds: [first, undefined, second],
     brokerEpoch: () => 40,
     areAssigned: () => this.areAssigned,
-    send: (key, version, body, answer) => {
+    send: (key, version, body, respond) => {
       assert.deepEqual([key, version], [apiKey.AssignReplicasToDirs, 0]);
-      this.asked.push({ request: decodeAssignReplicasToDirsRequest(new Reader(body), 0), answer });
+      this.asked.push({ request: decodeAssignReplicasToDirsRequest(new Reader(body), 0), respond });
     },
   });
 
@@ -64,7 +64,7 @@ class Fixture {
   }
 }
 
-function answer(errorCode: number): Uint8Array {
+function respond(errorCode: number): Uint8Array {
   const writer = new Writer();
   encodeAssignReplicasToDirsResponse(writer, { errorCode, directories: [] }, 0);
   return writer.toBytes();
@@ -111,14 +111,14 @@ test('one request at a time, and again until the image has it', async () => {
   await fixture.pass();
   await fixture.pass();
   assert.equal(fixture.asked.length, 1);
-  for (const reply of [answer(77), null, Uint8Array.of(1), answer(0)]) {
-    fixture.asked.splice(0)[0]!.answer(reply);
+  for (const reply of [respond(77), null, Uint8Array.of(1), respond(0)]) {
+    fixture.asked.splice(0)[0]!.respond(reply);
     assert.equal(fixture.asked.length, 0);
     await fixture.pass();
     assert.equal(fixture.asked.length, 1);
   }
   fixture.assignments.close();
-  fixture.asked.splice(0)[0]!.answer(null);
+  fixture.asked.splice(0)[0]!.respond(null);
   await fixture.pass();
   assert.equal(fixture.asked.length, 0);
 });
@@ -132,9 +132,9 @@ test('many are told in several requests', async () => {
   const told: number[] = [];
   for (let looks = 0; looks < 2; looks++) {
     await fixture.pass();
-    const [{ request, answer: reply }] = fixture.asked.splice(0) as [(typeof fixture.asked)[number]];
+    const [{ request, respond: reply }] = fixture.asked.splice(0) as [(typeof fixture.asked)[number]];
     told.push(...request.directories[0]!.topics[0]!.partitions.map(({ partitionIndex }) => partitionIndex));
-    reply(answer(0));
+    reply(respond(0));
   }
   assert.deepEqual(told, [...Array(count).keys()]);
 });
@@ -182,7 +182,7 @@ test('a replica whose log cannot be opened is reported as lost, before all other
   await fixture.pass();
   const toldOf = (directory: string) => [{ broker: [1, 40n], directories: [[directory, [[a, [rows - 1]]]]] }];
   assert.deepEqual(fixture.told(), toldOf(lost));
-  fixture.asked.splice(0)[0]!.answer(answer(0));
+  fixture.asked.splice(0)[0]!.respond(respond(0));
 
   fixture.broker.write('a', rows - 1, { ...placed, leader: -1, replicas: [1], directories: [lost] });
   const found = { logDirectory: 0, logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0 };

@@ -27,23 +27,23 @@ async function message(key: number, version: number, request: object): Promise<F
 
 class Forwarded<Res> {
   readonly version: number;
-  answers: (Uint8Array | null)[] = [];
+  responses: (Uint8Array | null)[] = [];
   readonly #key: number;
 
   constructor(toController: ToController, sent: ForwardMessage) {
     this.version = sent.version;
     this.#key = sent.apiKey;
-    toController.forward(sent, (body) => this.answers.push(body));
+    toController.forward(sent, (body) => this.responses.push(body));
   }
 
-  get isAnswered(): boolean {
-    return this.answers.length > 0;
+  get hasResponse(): boolean {
+    return this.responses.length > 0;
   }
 
   async response(): Promise<Res> {
-    assert.equal(this.answers.length, 1);
+    assert.equal(this.responses.length, 1);
     const codec = await apiRow(this.#key)!.loadResponse();
-    return codec.decode(new Reader(this.answers[0]!), this.version) as Res;
+    return codec.decode(new Reader(this.responses[0]!), this.version) as Res;
   }
 }
 
@@ -66,13 +66,13 @@ async function ask<Res>(
   key: number,
   request: object,
 ): Promise<Res> {
-  let answer: { response: object | null } | undefined;
+  let result: { response: object | null } | undefined;
   toController.ask(key, request, (response) => {
-    answer = { response };
+    result = { response };
   });
-  await cluster.until(() => answer !== undefined);
-  assert.notEqual(answer!.response, null);
-  return answer!.response as Res;
+  await cluster.until(() => result !== undefined);
+  assert.notEqual(result!.response, null);
+  return result!.response as Res;
 }
 
 /** Registers a broker and has it unfenced. */
@@ -85,8 +85,8 @@ async function serve(cluster: ChannelCluster, toController: ToController, broker
     request,
   );
   const heartbeat = { brokerId, brokerEpoch, currentMetadataOffset: brokerEpoch, wantFence: false };
-  const answer = await ask<BrokerHeartbeatResponse>(cluster, toController, apiKey.BrokerHeartbeat, heartbeat);
-  assert.equal(answer.isFenced, false);
+  const response = await ask<BrokerHeartbeatResponse>(cluster, toController, apiKey.BrokerHeartbeat, heartbeat);
+  assert.equal(response.isFenced, false);
   return brokerEpoch;
 }
 
@@ -104,11 +104,11 @@ describe('the channels of a broker to the active controller', () => {
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
     await cluster.until(() => cluster.member(2).image.committed.topicByName('t') !== undefined);
     await cluster.settle();
-    assert.equal(sent.isAnswered, false);
+    assert.equal(sent.hasResponse, false);
     const highWatermark = cluster.member(2).log.highWatermark();
     toController.published(highWatermark - 2);
     await cluster.settle();
-    assert.equal(sent.isAnswered, false);
+    assert.equal(sent.hasResponse, false);
     toController.published(highWatermark - 1);
     const [created] = (await sent.response()).topics;
     assert.deepEqual([created?.name, created?.errorCode], ['t', 0]);
@@ -120,7 +120,7 @@ describe('the channels of a broker to the active controller', () => {
     cluster.elect(1);
     await serve(cluster, toController, 9);
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
-    await cluster.until(() => sent.isAnswered, 50);
+    await cluster.until(() => sent.hasResponse, 50);
     assert.equal((await sent.response()).topics[0]?.errorCode, 0);
   });
 
@@ -134,11 +134,11 @@ describe('the channels of a broker to the active controller', () => {
     const ofOwn = new Forwarded<CreateTopicsResponse>(own, await message(apiKey.CreateTopics, 7, topic('t')));
     const ofOther = new Forwarded<CreateTopicsResponse>(other, await message(apiKey.CreateTopics, 7, topic('u')));
     other.published(Number.MAX_SAFE_INTEGER);
-    await cluster.until(() => ofOther.isAnswered);
+    await cluster.until(() => ofOther.hasResponse);
     assert.equal((await ofOther.response()).topics[0]?.errorCode, 0);
-    assert.equal(ofOwn.isAnswered, false);
+    assert.equal(ofOwn.hasResponse, false);
     controller.published(image.committed.offset);
-    await cluster.until(() => ofOwn.isAnswered);
+    await cluster.until(() => ofOwn.hasResponse);
     assert.equal((await ofOwn.response()).topics[0]?.errorCode, 0);
   });
 
@@ -154,9 +154,9 @@ describe('the channels of a broker to the active controller', () => {
     cluster.elect(2, false);
     assert.equal(next.image.committed.topicByName('t'), undefined);
     await cluster.until(() => cluster.clock.monotonicMs() > 500);
-    assert.equal(sent.isAnswered, false, 'nobody has told the broker who leads');
+    assert.equal(sent.hasResponse, false, 'nobody has told the broker who leads');
     cluster.tell(2);
-    await cluster.until(() => sent.isAnswered, 50);
+    await cluster.until(() => sent.hasResponse, 50);
     assert.equal((await sent.response()).topics[0]?.errorCode, 0);
     assert.notEqual(next.image.committed.topicByName('t'), undefined);
   });
@@ -173,7 +173,7 @@ describe('the channels of a broker to the active controller', () => {
     old.unplug();
     old.log.commit();
     cluster.elect(2);
-    await cluster.until(() => sent.isAnswered, 50);
+    await cluster.until(() => sent.hasResponse, 50);
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.TOPIC_ALREADY_EXISTS);
   });
 
@@ -183,7 +183,7 @@ describe('the channels of a broker to the active controller', () => {
     cluster.elect(1);
     await serve(cluster, toController, 1);
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
-    await cluster.until(() => sent.isAnswered);
+    await cluster.until(() => sent.hasResponse);
     assert.equal((await sent.response()).topics[0]?.errorCode, 0);
     assert.equal(
       cluster.members.every(({ connections }) => connections.size === 0),
@@ -191,7 +191,7 @@ describe('the channels of a broker to the active controller', () => {
     );
     cluster.elect(2);
     const other = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('u')));
-    await cluster.until(() => other.isAnswered, 50);
+    await cluster.until(() => other.hasResponse, 50);
     assert.equal((await other.response()).topics[0]?.errorCode, 0);
     assert.ok(cluster.member(2).connections.size > 0);
   });
@@ -201,8 +201,8 @@ describe('the channels of a broker to the active controller', () => {
     const toController = cluster.broker(9);
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
     await cluster.until(() => cluster.clock.monotonicMs() > 59_000, 500);
-    assert.equal(sent.isAnswered, false);
-    await cluster.until(() => sent.isAnswered, 500);
+    assert.equal(sent.hasResponse, false);
+    await cluster.until(() => sent.hasResponse, 500);
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.REQUEST_TIMED_OUT);
   });
 
@@ -212,7 +212,7 @@ describe('the channels of a broker to the active controller', () => {
     cluster.elect(2);
     const request = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] };
     const sent = new Forwarded<DescribeQuorumResponse>(toController, await message(apiKey.DescribeQuorum, 2, request));
-    await cluster.until(() => sent.isAnswered, 0);
+    await cluster.until(() => sent.hasResponse, 0);
     assert.equal((await sent.response()).topics[0]?.partitions[0]?.leaderId, 2);
   });
 
@@ -227,8 +227,8 @@ describe('the channels of a broker to the active controller', () => {
       new Forwarded<CreateTopicsResponse>(toController, bad),
       new Forwarded<CreateTopicsResponse>(toController, good),
     ];
-    await cluster.until(() => sent.every(({ isAnswered }) => isAnswered), 50);
-    assert.deepEqual(sent[0]!.answers, [null]);
+    await cluster.until(() => sent.every(({ hasResponse }) => hasResponse), 50);
+    assert.deepEqual(sent[0]!.responses, [null]);
     assert.equal((await sent[1]!.response()).topics[0]?.errorCode, 0);
     assert.equal(cluster.member(1).connections.size, 2, 'one for heartbeats, one for what is passed on');
   });
@@ -243,15 +243,15 @@ describe('the channels of a broker to the active controller', () => {
     const slow = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
     await cluster.until(() => image.written.topicByName('t') !== undefined);
     const heartbeat = { brokerId: 9, brokerEpoch, currentMetadataOffset: brokerEpoch, wantFence: false };
-    let answered = false;
+    let responded = false;
     toController.ask(apiKey.BrokerHeartbeat, heartbeat, () => {
-      answered = true;
+      responded = true;
     });
     await cluster.settle();
     // The controller holds both answers until its records are committed. The heartbeat's then arrives first.
     log.commit();
-    await cluster.until(() => answered, 0);
-    assert.equal(slow.isAnswered, false);
+    await cluster.until(() => responded, 0);
+    assert.equal(slow.hasResponse, false);
   });
 
   it('registers over the network; another incarnation of a broker that is alive is refused', async () => {
@@ -277,12 +277,12 @@ describe('the channels of a broker to the active controller', () => {
       ...request,
       isOfBroker: true,
     });
-    await cluster.until(() => sent.isAnswered);
+    await cluster.until(() => sent.hasResponse);
     const { errorCode: code, producerIdLen } = await sent.response();
     assert.deepEqual([code, producerIdLen], [0, 1000]);
     const newer = new Forwarded(toController, { ...request, version: 1, isOfBroker: true });
-    await cluster.until(() => newer.isAnswered);
-    assert.deepEqual(newer.answers, [null]);
+    await cluster.until(() => newer.hasResponse);
+    assert.deepEqual(newer.responses, [null]);
   });
 
   it('closing refuses the requests that wait', async () => {
@@ -291,7 +291,7 @@ describe('the channels of a broker to the active controller', () => {
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));
     await cluster.settle();
     toController.close();
-    await cluster.until(() => sent.isAnswered);
+    await cluster.until(() => sent.hasResponse);
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.REQUEST_TIMED_OUT);
   });
 });

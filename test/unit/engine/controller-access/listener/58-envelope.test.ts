@@ -42,7 +42,7 @@ class Fixture {
     const row = (key: number): ApiHandler => ({ api: apiRow(key)!, overlaps: false, start });
     const rows = [row(apiKey.CreateTopics), row(apiKey.BrokerHeartbeat)];
     this.#handler = envelopeHandler(apiRow(apiKey.Envelope)!, {
-      answers: { fail: (_request, error) => void this.failed.push(error) },
+      responses: { fail: (_request, error) => void this.failed.push(error) },
       services: { controller: this.controller },
       handlerOf: (key) => rows.find(({ api }) => api.key === key),
     });
@@ -52,7 +52,7 @@ class Fixture {
   }
 
   start(body: Uint8Array, authorizer?: Authorizer): this {
-    const answer = (parts: readonly Uint8Array[]): void => {
+    const respond = (parts: readonly Uint8Array[]): void => {
       const bytes = Buffer.concat(parts);
       assert.equal(bytes.readInt32BE(0), bytes.length - 4);
       assert.equal(bytes.readInt32BE(4), 77);
@@ -68,7 +68,7 @@ class Fixture {
       isOfReplica: false,
       takesFiles: false,
       isGone: false,
-      answer,
+      respond,
       abort: (reason: string) => {
         this.aborted = reason;
       },
@@ -104,8 +104,8 @@ async function codeOf(body: Uint8Array): Promise<number> {
   return response.errorCode;
 }
 
-const answerTo = (request: Request, code: number): void => {
-  request.answerEncoded((writer) => {
+const responseTo = (request: Request, code: number): void => {
+  request.respondEncoded((writer) => {
     encodeCreateTopicsResponse(writer, { topics: [{ name: 't', errorCode: code }] }, request.version);
   });
 };
@@ -114,7 +114,7 @@ describe('Envelope on the controller', () => {
   it('serves the request as the client itself would have made it, and embeds the answer with its header', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
-      answerTo(request, 36);
+      responseTo(request, 36);
       return true;
     };
     const { errorCode: code, responseData } = await fixture.start(sealEnvelope(inner)).response;
@@ -134,7 +134,7 @@ describe('Envelope on the controller', () => {
   it('leaves a client id out that grew too long for a header when it was read', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
-      answerTo(request, 0);
+      responseTo(request, 0);
       return true;
     };
     await fixture.start(sealEnvelope({ ...inner, clientId: '\ufffd'.repeat(12_000) })).response;
@@ -151,7 +151,7 @@ describe('Envelope on the controller', () => {
         queueMicrotask(resume);
         return false;
       }
-      answerTo(request, 0);
+      responseTo(request, 0);
       return true;
     };
     assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, 0);
@@ -161,7 +161,7 @@ describe('Envelope on the controller', () => {
   it('NOT_CONTROLLER anywhere in the answer is said of the Envelope', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
-      answerTo(request, errorCode.NOT_CONTROLLER);
+      responseTo(request, errorCode.NOT_CONTROLLER);
       return true;
     };
     const response = await fixture.start(sealEnvelope(inner)).response;
@@ -172,7 +172,7 @@ describe('Envelope on the controller', () => {
     const fixture = new Fixture();
     fixture.controller.isActive = true;
     fixture.serve = (request) => {
-      answerTo(request, errorCode.NOT_CONTROLLER);
+      responseTo(request, errorCode.NOT_CONTROLLER);
       return true;
     };
     assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, 0);

@@ -29,7 +29,7 @@ function accept(partition: number, offset: number, startOffset = -1): StateStep 
 /** A machine with a log, whose appends end when the test says so. */
 class Host {
   readonly log: StateRecord[] = [];
-  readonly answers = new Map<number, readonly StateResult[]>();
+  readonly responses = new Map<number, readonly StateResult[]>();
   logStart = 0;
   partitions = 8;
   appending: readonly StateRecord[] | null = null;
@@ -59,7 +59,7 @@ class Host {
     const waiter = ++this.calls;
     this.machine.call(steps, waiter, this.now);
     this.settle();
-    return () => this.answers.get(waiter)?.map((result) => result.errorCode);
+    return () => this.responses.get(waiter)?.map((result) => result.errorCode);
   }
 
   end(code = 0): void {
@@ -83,7 +83,7 @@ class Host {
 
   settle(): void {
     for (const effect of this.machine.takeEffects()) {
-      if (effect.kind === 'answer') this.answers.set(effect.waiter, effect.reply);
+      if (effect.kind === 'answer') this.responses.set(effect.waiter, effect.reply);
       else if (effect.kind === 'send') this.logStart = effect.message.before;
       else {
         assert.equal(this.appending, null, 'one batch at a time');
@@ -102,7 +102,7 @@ test('steps that arrive during an append are written together, and nothing is an
   assert.deepEqual([first(), ...later.map((codes) => codes())], [[0], [0], undefined, undefined]);
   assert.equal(host.appending?.length, 2);
   host.end();
-  assert.deepEqual(host.answers.get(4)![1].stateBatches, [
+  assert.deepEqual(host.responses.get(4)![1].stateBatches, [
     { firstOffset: 1, lastOffset: 2, deliveryState: 2, deliveryCount: 1 },
   ]);
 });

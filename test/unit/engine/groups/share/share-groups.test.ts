@@ -167,7 +167,7 @@ test(`after any course, members get all partitions, each with state, as the log 
     host.topics.set('b', 1);
     for (let step = 0; step < 150; step++) disturb(host, random);
     host.settle();
-    assert.equal(host.unanswered.size, 0, `seed ${seed}`);
+    assert.equal(host.pending.size, 0, `seed ${seed}`);
     for (let round = 0; round < 3; round++) {
       host.pass(30_000);
       host.settle();

@@ -30,7 +30,7 @@ export class ShareHost {
   readonly jobs: StateJob[] = [];
   /** The state at the share coordinators, by `topic-partition`. */
   readonly states = new Map<string, { stateEpoch: number; startOffset: number }>();
-  readonly unanswered = new Map<number, (reply: never) => void>();
+  readonly pending = new Map<number, (reply: never) => void>();
   now = { monotonicMs: 0, wallMs: 1_000_000 };
   machine = this.load();
   private calls = 0;
@@ -62,15 +62,15 @@ export class ShareHost {
   /** Another coordinator takes over. Returns the jobs of the old one, which may still reach the share coordinators. */
   restart(): StateJob[] {
     this.appends.length = 0;
-    this.unanswered.clear();
+    this.pending.clear();
     this.machine = this.load();
     const jobs = this.jobs.splice(0);
     this.take();
     return jobs;
   }
 
-  send<C extends GroupCall>(call: C, answered: (reply: GroupReplies[C['api']]) => void = () => {}): void {
-    this.unanswered.set(++this.calls, answered);
+  send<C extends GroupCall>(call: C, onResponse: (reply: GroupReplies[C['api']]) => void = () => {}): void {
+    this.pending.set(++this.calls, onResponse);
     this.machine.call(call, this.calls, this.now);
     this.take();
   }
@@ -125,10 +125,10 @@ export class ShareHost {
       if (effect.kind === 'append') this.appends.push(effect);
       else if (effect.kind === 'send') this.jobs.push(effect.message as StateJob);
       else {
-        const answered = this.unanswered.get(effect.waiter);
-        if (answered === undefined) throw new Error('a call is answered twice');
-        this.unanswered.delete(effect.waiter);
-        answered(effect.reply as never);
+        const onResponse = this.pending.get(effect.waiter);
+        if (onResponse === undefined) throw new Error('a call is answered twice');
+        this.pending.delete(effect.waiter);
+        onResponse(effect.reply as never);
       }
     }
   }

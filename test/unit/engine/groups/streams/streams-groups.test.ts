@@ -59,16 +59,16 @@ test('a static member that joins again under its own id gets its tasks, and anot
 test('a member that has missed an answer is told its tasks again', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];
-  const missAnswer = (thread: typeof a) => world.call(world.heartbeatOf(thread.heartbeat())).response.activeTasks;
+  const missResponse = (thread: typeof a) => world.call(world.heartbeatOf(thread.heartbeat())).response.activeTasks;
   world.rounds(a);
   world.beat(b);
-  assert.ok(missAnswer(a), 'it is told to give tasks up');
+  assert.ok(missResponse(a), 'it is told to give tasks up');
   world.rounds(a);
   assert.equal(a.tasks.size, 3);
-  assert.ok(missAnswer(b), 'it is given these');
+  assert.ok(missResponse(b), 'it is given these');
   world.rounds(b);
   assert.equal(b.tasks.size, 3);
-  assert.equal(missAnswer(b), undefined);
+  assert.equal(missResponse(b), undefined);
 });
 
 test('a group waits for its topics, and loses its tasks when they no longer fit', () => {
@@ -121,9 +121,9 @@ test('topologies beyond the limits, or with faults, are refused and leave no gro
   ] as const;
   const world = new StreamsWorld(100);
   for (const [subtopologies, reason] of faults) {
-    const answer = world.beat(world.thread('a'), { topology: { subtopologies } });
-    assert.equal(answer.errorCode, errorCode.STREAMS_INVALID_TOPOLOGY);
-    assert.match(answer.errorMessage!, reason);
+    const response = world.beat(world.thread('a'), { topology: { subtopologies } });
+    assert.equal(response.errorCode, errorCode.STREAMS_INVALID_TOPOLOGY);
+    assert.match(response.errorMessage!, reason);
   }
   assert.deepEqual([world.machine.batched.size, world.machine.usage.bytes], [0, 0]);
 });

@@ -49,7 +49,7 @@ const broker = parseValues(
   ]),
 );
 
-type Answer = GroupReplies['streamsHeartbeat']['response'];
+type Response = GroupReplies['streamsHeartbeat']['response'];
 
 export class StreamsWorld {
   readonly topics = new MadeTopics();
@@ -143,17 +143,17 @@ export class StreamsWorld {
     }
   }
 
-  send<C extends GroupCall>(call: C, answered: (reply: GroupReplies[C['api']]) => void): void {
-    this.machine.call(call, this.waiters.push(answered) - 1, this.now);
+  send<C extends GroupCall>(call: C, onResponse: (reply: GroupReplies[C['api']]) => void): void {
+    this.machine.call(call, this.waiters.push(onResponse) - 1, this.now);
     this.settle();
   }
 
   /** For a call that is answered at once. */
   call<C extends GroupCall>(call: C): GroupReplies[C['api']] {
-    let answer: GroupReplies[C['api']] | undefined;
-    this.send(call, (reply) => (answer = reply));
-    assert.ok(answer !== undefined, `${call.api} is not answered`);
-    return answer;
+    let response: GroupReplies[C['api']] | undefined;
+    this.send(call, (reply) => (response = reply));
+    assert.ok(response !== undefined, `${call.api} is not answered`);
+    return response;
   }
 
   heartbeatOf(request: Beat, version = 1) {
@@ -170,7 +170,7 @@ export class StreamsWorld {
   }
 
   /** The thread sends a heartbeat, and does what it is told. */
-  beat(thread: StreamsThread, more: Beat = {}, version = 1): Answer {
+  beat(thread: StreamsThread, more: Beat = {}, version = 1): Response {
     const { response } = this.call(this.heartbeatOf({ ...thread.heartbeat(), ...more }, version));
     if (response.errorCode === undefined) thread.hear(response);
     thread.follow();

@@ -80,15 +80,15 @@ it('lends of a part of its files only, and again when they are given back', asyn
   const calls = await quickDisk(tempDirFor(t), 8);
   const files: DiskFile[] = [];
   for (let index = 0; index < 4; index++) files.push(await written(calls, `f${index}`));
-  const most = 8 * diskLimits.lentDescriptors;
+  const max = 8 * diskLimits.lentDescriptors;
   const lent = files.map((file) => lend(calls, file));
-  assert.equal(lent.filter((range) => range !== null).length, most);
+  assert.equal(lent.filter((range) => range !== null).length, max);
   const second = lend(calls, files[0]!);
   assert.ok(second !== null, 'of a file that is lent already there is no bound');
   lent[0]!.giveBack();
-  assert.equal(lend(calls, files[most]!), null);
+  assert.equal(lend(calls, files[max]!), null);
   second.giveBack();
-  assert.ok(lend(calls, files[most]!) !== null);
+  assert.ok(lend(calls, files[max]!) !== null);
 });
 
 it('tells those whose range a cut reaches into, before it happens, and nobody else', async (t) => {

@@ -41,8 +41,8 @@ test('a connection goes on where it was given to, with all that was sent', { ski
   await events.until(() => events.bytes().length >= 24);
   assert.equal(Buffer.from(events.bytes()).toString(), 'sent before it was given');
   server.write(new TextEncoder().encode('answered from there'));
-  const answer = await new Promise<Buffer>((resolve) => client.once('data', resolve));
-  assert.equal(answer.toString(), 'answered from there');
+  const response = await new Promise<Buffer>((resolve) => client.once('data', resolve));
+  assert.equal(response.toString(), 'answered from there');
   client.end();
   await events.until(() => events.hasEnded);
   server.end();
@@ -79,6 +79,6 @@ test('a connection that was served for a while goes on elsewhere, with what is o
   assert.equal(Buffer.from(events.bytes()).toString(), 'second');
   assert.equal(Buffer.from(served.bytes()).toString(), 'first');
   next!.write(new TextEncoder().encode('answered'));
-  const answer = await new Promise<Buffer>((resolve) => client.once('data', resolve));
-  assert.equal(answer.toString(), 'answered');
+  const response = await new Promise<Buffer>((resolve) => client.once('data', resolve));
+  assert.equal(response.toString(), 'answered');
 });

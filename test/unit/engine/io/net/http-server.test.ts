@@ -45,7 +45,7 @@ function closed(socket: Socket): Promise<void> {
   return new Promise((resolve) => (socket.closed ? resolve() : socket.once('close', () => resolve())));
 }
 
-const statusLine = (answer: string): string => answer.split('\r\n', 1)[0]!;
+const statusLine = (response: string): string => response.split('\r\n', 1)[0]!;
 
 test('pages, with and without a query; HEAD; what is not there; other methods; a page that fails', async (t) => {
   const server = await serve(t);
@@ -57,9 +57,9 @@ test('pages, with and without a query; HEAD; what is not there; other methods; a
   assert.equal(statusLine(head), 'HTTP/1.1 200 OK');
   assert.ok(head.includes('Content-Length: 7') && head.endsWith('\r\n\r\n'));
   for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS', 'TRACE']) {
-    const answer = await exchange(server, `${method} /page HTTP/1.1\r\n${close}`);
-    assert.equal(statusLine(answer), 'HTTP/1.1 405 Method Not Allowed');
-    assert.match(answer, /\r\nAllow: GET, HEAD\r\n/);
+    const response = await exchange(server, `${method} /page HTTP/1.1\r\n${close}`);
+    assert.equal(statusLine(response), 'HTTP/1.1 405 Method Not Allowed');
+    assert.match(response, /\r\nAllow: GET, HEAD\r\n/);
   }
   assert.equal((await getPage(server.port, '/throws')).status, 500);
   assert.match(String(failures.pop()), /a page that cannot be made/);
@@ -79,8 +79,8 @@ test('on a loopback address a request names an address or this machine: a page o
     ['127.0.0.1.evil.example', 421],
     ['localhost.evil.example', 421],
   ] as const) {
-    const answer = await exchange(server, `GET /page HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
-    assert.match(statusLine(answer), new RegExp(`^HTTP/1\\.1 ${status} `), host);
+    const response = await exchange(server, `GET /page HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
+    assert.match(statusLine(response), new RegExp(`^HTTP/1\\.1 ${status} `), host);
   }
 });
 
@@ -132,11 +132,11 @@ test('more connections than there may be are closed, and those that are there go
   t.after(() => sockets.forEach((socket) => void socket.destroy()));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
   assert.equal(await exchange(server, 'GET /page HTTP/1.1\r\nHost: localhost\r\n\r\n'), '');
-  const [answer] = await Promise.all([
+  const [response] = await Promise.all([
     once(sockets[0]!, 'data'),
     sockets[0]!.write('GET /page HTTP/1.1\r\nHost: localhost\r\n\r\n'),
   ]);
-  assert.match(String(answer[0]), /^HTTP\/1\.1 200 OK/);
+  assert.match(String(response[0]), /^HTTP\/1\.1 200 OK/);
   sockets[1]!.destroy();
   await closed(sockets[1]!);
   // The server hears of it in its own time, and turns connections away until then.

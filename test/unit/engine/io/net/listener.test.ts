@@ -196,9 +196,9 @@ describe('transport', () => {
     server.write(pattern(16 << 20, 3));
     await new Promise((resolve) => setImmediate(resolve));
     const before = server.unsentBytes();
-    const answer = pattern(16, 4);
+    const response = pattern(16, 4);
     const count = 10_000;
-    for (let index = 0; index < count; index++) server.write(answer);
+    for (let index = 0; index < count; index++) server.write(response);
     assert.ok(server.unsentBytes() - before > 100 * count, `${server.unsentBytes() - before} for ${count}`);
   });
 

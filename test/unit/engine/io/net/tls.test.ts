@@ -160,7 +160,7 @@ describe('TLS', () => {
   });
 
   it('keeps to the versions and cipher suites that are configured', async (t) => {
-    const answers: string[] = [];
+    const responses: string[] = [];
     for (const [versions, suites] of [
       ['TLSv1.2', 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'],
       ['TLSv1.2,TLSv1.3', 'TLS_AES_128_GCM_SHA256'],
@@ -185,10 +185,10 @@ describe('TLS', () => {
         const isSecure = await new Promise((resolve) => {
           client.once('secureConnect', () => resolve(true)).once('error', () => resolve(false));
         });
-        answers.push(isSecure === true ? client.getCipher().standardName : 'refused');
+        responses.push(isSecure === true ? client.getCipher().standardName : 'refused');
       }
     }
-    assert.deepEqual(answers, [
+    assert.deepEqual(responses, [
       'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256',
       'refused',
       'refused',

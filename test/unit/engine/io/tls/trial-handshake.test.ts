@@ -18,10 +18,10 @@ for (const clientCertificates of ['none', 'required'] as const) {
     });
 
     test(`stores that leave out a step are refused (${terms})`, async () => {
-      const refusal = { name: 'KeyStoreError', message: /could not connect \([A-Z_]+\): first add the new authority/ };
-      await assert.rejects(checkMutualTrust(of(old), of(next, both)), refusal);
-      await assert.rejects(checkMutualTrust(of(old, both), of(next)), refusal);
-      await assert.rejects(checkMutualTrust(of(old), of(old, [both[1]])), refusal);
+      const error = { name: 'KeyStoreError', message: /could not connect \([A-Z_]+\): first add the new authority/ };
+      await assert.rejects(checkMutualTrust(of(old), of(next, both)), error);
+      await assert.rejects(checkMutualTrust(of(old, both), of(next)), error);
+      await assert.rejects(checkMutualTrust(of(old), of(old, [both[1]])), error);
     });
 
     test(`a broker that does not trust its own certificate is not judged (${terms})`, () =>

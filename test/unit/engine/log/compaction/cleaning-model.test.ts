@@ -23,10 +23,10 @@ const config = {
 async function assertEveryOffsetIsFound(log: Awaited<ReturnType<typeof openTestLog>>, batches: readonly Uint8Array[]) {
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
     const expected = batches.find((batch) => batchLastOffset(batch, 0) >= offset);
-    const answer = await readFrom(log, offset, 64);
-    assert.ok(answer !== 'out-of-range');
-    if (expected === undefined) assert.equal(answer.bytes.length, 0);
-    else assert.equal(batchBaseOffset(answer.bytes, 0), batchBaseOffset(expected, 0), `offset ${offset}`);
+    const response = await readFrom(log, offset, 64);
+    assert.ok(response !== 'out-of-range');
+    if (expected === undefined) assert.equal(response.bytes.length, 0);
+    else assert.equal(batchBaseOffset(response.bytes, 0), batchBaseOffset(expected, 0), `offset ${offset}`);
   }
 }
 

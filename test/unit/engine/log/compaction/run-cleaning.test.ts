@@ -120,13 +120,13 @@ test('reads, look-ups and appends go on while segments are replaced', async () =
   const read = async (): Promise<void> => {
     while (!isOver) {
       const offset = random.below(log.logEndOffset);
-      const answer = await readFrom(log, offset, 1 + random.below(300)).catch((error: Error) => error);
+      const response = await readFrom(log, offset, 1 + random.below(300)).catch((error: Error) => error);
       // A location that was overtaken is located again, by whoever asked.
-      if (answer instanceof Error) assert.match(answer.message, /is gone/);
+      if (response instanceof Error) assert.match(response.message, /is gone/);
       else {
-        assert.ok(answer !== 'out-of-range' && answer.bytes.length > 0, `nothing at ${offset}`);
-        assert.ok(batchLastOffset(answer.bytes, 0) >= offset);
-        if (offset >= log.logEndOffset - 5) assert.equal(batchBaseOffset(answer.bytes, 0), offset);
+        assert.ok(response !== 'out-of-range' && response.bytes.length > 0, `nothing at ${offset}`);
+        assert.ok(batchLastOffset(response.bytes, 0) >= offset);
+        if (offset >= log.logEndOffset - 5) assert.equal(batchBaseOffset(response.bytes, 0), offset);
         reads++;
       }
       const timestampMs = 1_000_000 + random.below(5000);

@@ -78,22 +78,22 @@ test('Apache Kafka answers the same, and stores the same bytes', async (t) => {
   // Not before it has started, which may take a minute: by its clock all of them would be too old by then.
   const nowMs = Date.now();
   const cases = hostileCases(nowMs);
-  const answers: PartitionProduceResponse[] = [];
-  for (const { topic, bytes } of cases) answers.push(await produceWhenReady(client, topic, bytes));
+  const responses: PartitionProduceResponse[] = [];
+  for (const { topic, bytes } of cases) responses.push(await produceWhenReady(client, topic, bytes));
   client.close();
   for (const [index, { name, apache, recordErrors }] of cases.entries()) {
-    const answer = answers[index];
-    assert.equal(answer.errorCode, apache, `${name}: ${answer.errorMessage}`);
+    const response = responses[index];
+    assert.equal(response.errorCode, apache, `${name}: ${response.errorMessage}`);
     assert.deepEqual(
-      answer.recordErrors.map((error) => error.batchIndex),
+      response.recordErrors.map((error) => error.batchIndex),
       recordErrors,
       name,
     );
   }
   for (const [index, { name, topic, bytes, apache, ours }] of cases.entries()) {
     if (apache !== 0 || ours !== 0) continue;
-    const baseOffset = Number(answers[index].baseOffset);
-    const logAppendTimeMs = Number(answers[index].logAppendTimeMs);
+    const baseOffset = Number(responses[index].baseOffset);
+    const logAppendTimeMs = Number(responses[index].logAppendTimeMs);
     const stored = storedBatch(kafka.logDirectory, topic, baseOffset);
     const appended = await validate(bytes, topic, logAppendTimeMs < 0 ? nowMs : logAppendTimeMs);
     assignOffsets(appended, 0, baseOffset, 0, out, configs[topic], checksum);
@@ -108,9 +108,9 @@ async function produceWhenReady(
   bytes: Uint8Array,
 ): Promise<PartitionProduceResponse> {
   for (let tries = 0; ; tries++) {
-    const answer = await new NodeClient(client).produce(topic, 0, bytes);
-    const isUnready = answer.errorCode === 3 || answer.errorCode === 6;
-    if (!isUnready || tries === 100) return answer;
+    const response = await new NodeClient(client).produce(topic, 0, bytes);
+    const isUnready = response.errorCode === 3 || response.errorCode === 6;
+    if (!isUnready || tries === 100) return response;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

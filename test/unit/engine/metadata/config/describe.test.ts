@@ -136,8 +136,8 @@ for (const [label, dynamic] of [
 }
 
 test('no answer holds a secret, under whatever key it was set', () => {
-  const answer = JSON.stringify(describeBroker(resolveBroker(fixed, altered), all));
-  assert.ok(!answer.includes('hush-hush') && !answer.includes('not-shown'));
+  const response = JSON.stringify(describeBroker(resolveBroker(fixed, altered), all));
+  assert.ok(!response.includes('hush-hush') && !response.includes('not-shown'));
 });
 
 test('keys, synonyms and documentation come as asked for', () => {

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { consumerGroupSettings } from '#engine/metadata/config/group-settings.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
-import { leastProperties } from '../../../../support/samples/least-properties.ts';
+import { minProperties } from '../../../../support/samples/least-properties.ts';
 
 const properties = {
-  ...leastProperties,
+  ...minProperties,
   'group.consumer.max.session.timeout.ms': '55000',
 };
 

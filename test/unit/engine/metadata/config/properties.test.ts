@@ -80,15 +80,15 @@ test('the same entries as java.util.Properties, for whatever text', async (t) =>
     1_500,
   );
   const escaped = texts.map((text) => `properties|${encode(text)}`);
-  const answers = (await askOracle(`${escaped.join('\n')}\n`)).split('\n');
-  assert.equal(answers.length, texts.length);
+  const responses = (await askOracle(`${escaped.join('\n')}\n`)).split('\n');
+  assert.equal(responses.length, texts.length);
   for (const [index, text] of texts.entries()) {
-    const answer: string | { readonly entries: readonly string[] } = JSON.parse(answers[index]);
+    const response: string | { readonly entries: readonly string[] } = JSON.parse(responses[index]);
     // A lone backslash at the very end makes an empty key there, or does not, depending on the kind of line end.
     const isDoubtful = /\\[\r\n]{0,2}$/.test(text);
-    let theirs: unknown = answer;
-    if (typeof answer !== 'string') {
-      const pairs = answer.entries.flatMap((key, at) => (at % 2 === 0 ? [[key, answer.entries[at + 1]]] : []));
+    let theirs: unknown = response;
+    if (typeof response !== 'string') {
+      const pairs = response.entries.flatMap((key, at) => (at % 2 === 0 ? [[key, response.entries[at + 1]]] : []));
       theirs = pairs.filter(([key]) => key !== '' || !isDoubtful);
     }
     let ours: unknown;

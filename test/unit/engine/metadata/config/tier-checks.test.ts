@@ -27,8 +27,8 @@ const cases: readonly [string, RegExp | null, string?][] = [
   ['remote.log.delete.on.disable=true', null, on],
 ];
 
-for (const [after, refusal, before = 'retention.ms=1'] of cases) {
-  test(`${before} to ${after} is ${refusal === null ? 'accepted' : 'refused'}`, () => {
-    assert.match(validateTopicConfigs(keysOf(after), values, keysOf(before)) ?? '', refusal ?? /^$/);
+for (const [after, error, before = 'retention.ms=1'] of cases) {
+  test(`${before} to ${after} is ${error === null ? 'accepted' : 'refused'}`, () => {
+    assert.match(validateTopicConfigs(keysOf(after), values, keysOf(before)) ?? '', error ?? /^$/);
   });
 }

@@ -62,10 +62,10 @@ test('every key takes and refuses the same texts, with the same words, as its de
     }
   }
   const commands = cases.map((one) => `parse|${one.set}|${one.key.name}|${one.text}\n`).join('');
-  const answers = (await askOracle(commands)).split('\n');
-  assert.equal(answers.length, cases.length);
+  const responses = (await askOracle(commands)).split('\n');
+  assert.equal(responses.length, cases.length);
   for (const [index, one] of cases.entries()) {
-    assert.equal(outcome(one.key, one.text), JSON.parse(answers[index])[1], `${one.key.name} <${one.text}>`);
+    assert.equal(outcome(one.key, one.text), JSON.parse(responses[index])[1], `${one.key.name} <${one.text}>`);
   }
 });
 
@@ -74,9 +74,9 @@ test('doubles are written as Java writes them', async (t) => {
   const values = fc.sample(fc.double({ noNaN: true }), 400).filter((value) => value !== 0);
   const name = 'log.cleaner.io.max.bytes.per.second';
   const commands = values.map((value) => `parse|broker|${name}|${value}\n`).join('');
-  const answers = (await askOracle(commands)).split('\n');
+  const responses = (await askOracle(commands)).split('\n');
   for (const [index, value] of values.entries()) {
-    const theirs = JSON.parse(answers[index])[1].replace('OK ', '');
+    const theirs = JSON.parse(responses[index])[1].replace('OK ', '');
     // Some older Java writes a digit more than is needed: the number must be the same, and so must the form.
     assert.equal(Number(theirs), value);
     const ours = valueToString(value, 'DOUBLE') ?? '';

@@ -13,12 +13,12 @@ import {
 } from '../../../../../engine/metadata/config/validate.ts';
 import { goldenFiles, liveProperties, readGolden } from '../../../../golden/config/apache-config.ts';
 import { assertProportional } from '../../../../support/nodes/growth.ts';
-import { leastProperties } from '../../../../support/samples/least-properties.ts';
+import { minProperties } from '../../../../support/samples/least-properties.ts';
 
 const fixed = parseBrokerConfig(
   new Map(
     Object.entries({
-      ...leastProperties,
+      ...minProperties,
       'advertised.listeners': 'PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2',
       'num.io.threads': '2',
       'log.cleaner.dedupe.buffer.size': '2097152',

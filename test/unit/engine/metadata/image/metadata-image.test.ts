@@ -88,8 +88,8 @@ function loaded(snapshot: readonly MetadataRecord[], offset: number): MetadataIm
   return image;
 }
 
-function drain(records: Iterator<MetadataRecord>, into: MetadataRecord[], most = Number.POSITIVE_INFINITY): void {
-  for (let i = 0; i < most; i++) {
+function drain(records: Iterator<MetadataRecord>, into: MetadataRecord[], max = Number.POSITIVE_INFINITY): void {
+  for (let i = 0; i < max; i++) {
     const next = records.next();
     if (next.done === true) return;
     into.push(next.value);

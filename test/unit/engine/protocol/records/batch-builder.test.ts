@@ -50,9 +50,9 @@ test('the bytes are those that Apache Kafka writes', async (t) => {
   add(plainRecords(3), { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
   add(plainRecords(3), { logAppendTimeMs: 1_800_000_000_123 });
   for (const records of fc.sample(sampleRecords, { numRuns: 40, seed: 42 })) add(records);
-  const answers = await askJava(cases.map(({ request }) => request));
+  const responses = await askJava(cases.map(({ request }) => request));
   cases.forEach(({ ours }, index) => {
-    assert.equal(Buffer.from(ours).toString('base64'), answers[index].batch, `case ${index}`);
+    assert.equal(Buffer.from(ours).toString('base64'), responses[index].batch, `case ${index}`);
   });
 });
 
@@ -69,7 +69,7 @@ test('a transaction marker is the one that Apache Kafka writes', async (t) => {
       coordinatorEpoch: 9,
     } as const;
   });
-  const answers = await askJava(requests);
+  const responses = await askJava(requests);
   requests.forEach(({ commit, timestampMs, coordinatorEpoch }, index) => {
     const batch = new BatchBuilder({ ...options, producerId: 77n, isControl: true, isTransactional: true })
       .appendControl(
@@ -78,7 +78,7 @@ test('a transaction marker is the one that Apache Kafka writes', async (t) => {
         endTxnMarkerValue(coordinatorEpoch),
       )
       .build(checksum);
-    assert.equal(Buffer.from(batch).toString('base64'), answers[index].batch);
+    assert.equal(Buffer.from(batch).toString('base64'), responses[index].batch);
   });
 });
 
@@ -87,14 +87,14 @@ test('a leader change is the one that Apache Kafka writes', async (t) => {
   const timestampMs = 1_700_000_000_000;
   const options = { baseOffset: 3, partitionLeaderEpoch: 8 };
   const leaderId = 2;
-  const [answer] = await askJava([{ op: 'leaderChange', ...options, timestampMs, leaderId }]);
+  const [response] = await askJava([{ op: 'leaderChange', ...options, timestampMs, leaderId }]);
   const voters = [{ voterId: leaderId }];
   const writer = new Writer();
   encodeLeaderChangeMessage(writer, { version: 0, leaderId, voters, grantingVoters: voters }, 0);
   const batch = new BatchBuilder({ ...options, isControl: true })
     .appendControl(timestampMs, controlRecordType.leaderChange, writer.toBytes())
     .build(checksum);
-  assert.equal(Buffer.from(batch).toString('base64'), answer.batch);
+  assert.equal(Buffer.from(batch).toString('base64'), response.batch);
 });
 
 test('a control record needs a batch of control', () => {

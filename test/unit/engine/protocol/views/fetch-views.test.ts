@@ -189,8 +189,8 @@ test('a request that names more than the elements of a message is refused, forgo
     rest[rest.length - 2] = 1;
     return Buffer.concat([encoded.subarray(0, -4), head.toBytes(), rest]);
   };
-  const most = naming(messageLimits.elements - 3);
-  view.open(most, 0, most.length, 12);
+  const max = naming(messageLimits.elements - 3);
+  view.open(max, 0, max.length, 12);
   assert.equal(view.forgottenPartitionCount, messageLimits.elements - 3);
   const more = naming(messageLimits.elements - 2);
   assert.throws(() => view.open(more, 0, more.length, 12), { name: 'ProtocolError', reason: 'count-too-large' });

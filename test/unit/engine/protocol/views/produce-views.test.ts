@@ -121,8 +121,8 @@ test('a request that names more than the elements of a message is refused', () =
     // What follows are the empty array, the topic's tags and those of the request.
     return Buffer.concat([encoded.subarray(0, -3), head.toBytes(), Buffer.alloc(partitions * 6 + 2)]);
   };
-  const most = naming(messageLimits.elements - 1);
-  view.open(most, 0, most.length, 9);
+  const max = naming(messageLimits.elements - 1);
+  view.open(max, 0, max.length, 9);
   assert.equal(view.partitionCount, messageLimits.elements - 1);
   const more = naming(messageLimits.elements);
   assert.throws(() => view.open(more, 0, more.length, 9), { name: 'ProtocolError', reason: 'count-too-large' });

@@ -56,6 +56,6 @@ test('AddRaftVoter with a listener whose name no record holds is refused before 
     raft: { role: 'leader', voters: [], kraftVersion: 1, receive: () => assert.fail('it came to the log') },
     kraftVersionsAt: () => Promise.resolve({ min: 0, max: 1 }),
   };
-  const answer = await changeVotersApi(services, apiKey.AddRaftVoter, 0, body);
-  assert.equal(decodeAddRaftVoterResponse(new Reader(answer!), 0).errorCode, errorCode.INVALID_REQUEST);
+  const response = await changeVotersApi(services, apiKey.AddRaftVoter, 0, body);
+  assert.equal(decodeAddRaftVoterResponse(new Reader(response!), 0).errorCode, errorCode.INVALID_REQUEST);
 });

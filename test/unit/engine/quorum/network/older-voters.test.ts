@@ -39,13 +39,13 @@ class OlderVoters {
   serve(): void {
     for (const transport of this.transports) {
       for (const frame of transport.takeFrames()) {
-        if (this.isThere) transport.receive(this.#answer(frame));
+        if (this.isThere) transport.receive(this.#respond(frame));
         else transport.events.closed(undefined);
       }
     }
   }
 
-  #answer(frame: Buffer): Uint8Array {
+  #respond(frame: Buffer): Uint8Array {
     const [key, version, correlationId] = [frame.readInt16BE(0), frame.readInt16BE(2), frame.readInt32BE(4)];
     const writer = new Writer();
     writer.int32(0);
@@ -113,9 +113,9 @@ test('who knows no pre-votes grants none if it has gone since it said so, or doe
   const others = new OlderVoters();
   const outcomes: string[] = [];
   const network = networkTo(others, new SteppedClock(), {
-    answered: (correlation, response) =>
+    onResponse: (correlation, response) =>
       outcomes.push(`${correlation} ${response.kind === 'vote' && response.granted}`),
-    unanswered: (correlation) => outcomes.push(`${correlation} unanswered`),
+    pending: (correlation) => outcomes.push(`${correlation} unanswered`),
   });
   const [candidate, voter] = staticVoters as [Voter, Voter];
   const request = { kind: 'vote', candidate, voter, epoch: 1, lastOffset: 0, lastEpoch: 0, preVote: true } as const;

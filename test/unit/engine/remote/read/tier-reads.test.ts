@@ -123,12 +123,12 @@ test('reads beyond the limits of the node wait, and a look-up ends at its time l
   const before = stage.bucket.counts.get;
   for (const offset of [0, 1, 2]) assert.equal(await stage.fetch(partition, offset), null);
   assert.equal(stage.bucket.counts.get, before + 1);
-  const answers: OffsetOrError[] = [];
-  stage.reads.lookUp(partition, 0, 300, (found) => answers.push(found));
+  const responses: OffsetOrError[] = [];
+  stage.reads.lookUp(partition, 0, 300, (found) => responses.push(found));
   await stage.pass(400, 50);
   resolve(null);
   for (const offset of [2, 1, 0]) assert.equal((await stage.take(partition, offset, { waitMs: 400 })).from, offset);
-  assert.deepEqual(answers, [errorCode.REQUEST_TIMED_OUT]);
+  assert.deepEqual(responses, [errorCode.REQUEST_TIMED_OUT]);
 });
 
 test('a replica that knows only the leader epochs on its disk finds its records in the tier', async () => {

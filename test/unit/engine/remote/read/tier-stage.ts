@@ -9,7 +9,7 @@ import { encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
 import { type AbortedTransaction, TransactionIndex } from '#engine/log/transaction-index.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
-import { Catalogue } from '#engine/remote/catalogue.ts';
+import { Catalog } from '#engine/remote/catalogue.ts';
 import { TierCounts } from '#engine/remote/counts.ts';
 import { TierHealth } from '#engine/remote/health.ts';
 import { TierReads } from '#engine/remote/read/serve-reads.ts';
@@ -46,15 +46,15 @@ export class TierStage {
   readonly health = new TierHealth(this.clock, new MemoryLogger());
   readonly reads: ShardReads;
   private readonly store = new AivenLayout(this.bucket);
-  private readonly catalogue = new Catalogue();
+  private readonly catalog = new Catalog();
   private endOffset = 0;
 
   constructor(properties: Readonly<Record<string, string>> = {}) {
-    const { clock, store, health, catalogue } = this;
+    const { clock, store, health, catalog } = this;
     const { values } = parseBrokerConfig(new Map([...serverProperties, ...Object.entries(properties)]));
     const metadata = {
       isReady: true,
-      partition: () => catalogue.of(identity),
+      partition: () => catalog.of(identity),
       catchUp: async () => {},
       provenLogStart: (_: unknown, offset: number) => Math.max(offset, this.deletedBelow),
     };
@@ -103,7 +103,7 @@ export class TierStage {
         leaderEpoch: formatEpochs(epochs),
       },
     );
-    this.catalogue.replay({ kind: 'segment', segment }, 0);
+    this.catalog.replay({ kind: 'segment', segment }, 0);
     this.endOffset = endOffset + 1;
     return this.bucket.contents.get(this.store.keysOf(segment).find((key) => key.endsWith('.log'))!)!.bytes;
   }

@@ -64,7 +64,7 @@ test('a record comes at its time with the offset that its producer was told, onc
   assert.deepEqual(await values(), ['now']);
   const counts = [...cluster.nodes.values()].map(({ shards: [shard] }) => {
     shard!.tick();
-    return shard!.upkeep.gauges.delayedRecords;
+    return shard!.maintenance.gauges.delayedRecords;
   });
   assert.deepEqual(counts, [2, 0, 0]);
   await cluster.until(() => partition().log.highWatermark === 5, 'both are delivered');

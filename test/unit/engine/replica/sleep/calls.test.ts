@@ -19,12 +19,12 @@ const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins:
 /** Node 2 listens; the test answers its requests. */
 function listening() {
   const clock = new SteppedClock();
-  const requests: { body: Uint8Array; answered(body: Uint8Array | null): void }[] = [];
+  const requests: { body: Uint8Array; onResponse(body: Uint8Array | null): void }[] = [];
   const listener = new CallListener({
     nodeId: 2,
     clock,
     connection: {
-      send: (_key, _version, body, _ms, answered) => void requests.push({ body, answered }),
+      send: (_key, _version, body, _ms, onResponse) => void requests.push({ body, onResponse }),
       interrupt() {},
     },
     brokerEpoch: () => 7,
@@ -37,26 +37,26 @@ function listening() {
   });
   const sent = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).fetchWakeList;
   /** Without `said`: as Apache Kafka answers. */
-  const answer = (said?: FetchWakeListResponse): void => {
+  const respond = (said?: FetchWakeListResponse): void => {
     const writer = new Writer();
     encodeOffsetForLeaderEpochResponse(writer, { wakeList: said }, 4);
-    requests.shift()!.answered(writer.toBytes());
+    requests.shift()!.onResponse(writer.toBytes());
   };
   listener.begin();
-  return { clock, listener, requests, sent, answer };
+  return { clock, listener, requests, sent, respond };
 }
 
 test('a leader that does not call gets one plain request, also if it takes the place of one that did', () => {
-  const { clock, listener, requests, sent, answer } = listening();
+  const { clock, listener, requests, sent, respond } = listening();
   assert.equal(sent(), undefined);
-  answer(nothing);
+  respond(nothing);
   assert.equal(listener.state, 'listening');
   assert.equal(sent()?.brokerEpoch, 7);
-  requests.shift()!.answered(null);
+  requests.shift()!.onResponse(null);
   assert.equal(listener.state, 'asking');
   clock.advance(1000);
   assert.equal(sent(), undefined);
-  answer();
+  respond();
   clock.advance(60_000);
   assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
 });
@@ -64,9 +64,9 @@ test('a leader that does not call gets one plain request, also if it takes the p
 test('a refusal or a page of an impossible shard makes a listener ask again later', () => {
   const impossible = { shard: 2 ** 30, generation: 1, position: 0, entries: [] };
   for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
-    const { clock, listener, requests, answer } = listening();
-    answer(nothing);
-    answer({ ...nothing, ...bad });
+    const { clock, listener, requests, respond } = listening();
+    respond(nothing);
+    respond({ ...nothing, ...bad });
     assert.deepEqual([listener.state, requests.length], ['asking', 0]);
     clock.advance(1000);
     assert.equal(requests.length, 1);
@@ -74,8 +74,8 @@ test('a refusal or a page of an impossible shard makes a listener ask again late
 });
 
 test('a follower that has read to the end knows exactly its calls, however far it was behind', () => {
-  const { listener, sent, answer } = listening();
-  answer(nothing);
+  const { listener, sent, respond } = listening();
+  respond(nothing);
   const random = new SeededRandom(1);
   const calls = new Calls(0, 1);
   const expected = new Array<boolean>(1500).fill(false);
@@ -88,7 +88,7 @@ test('a follower that has read to the end knows exactly its calls, however far i
       else calls.call(row, nameOf(row), replicas);
       expected[row] = replicas?.includes(2) === true;
     }
-    while (calls.wait(2, cursor(), () => {}) === undefined) answer({ ...nothing, pages: [calls.read(2, cursor())] });
+    while (calls.wait(2, cursor(), () => {}) === undefined) respond({ ...nothing, pages: [calls.read(2, cursor())] });
     assert.deepEqual(
       expected.map((_, row) => listener.isCalled(nameOf(row))),
       expected,
@@ -98,11 +98,11 @@ test('a follower that has read to the end knows exactly its calls, however far i
 });
 
 test('a follower forgets the calls of a shard that has released the partition, but not those of its new owner', () => {
-  const { listener, sent, answer } = listening();
-  answer(nothing);
+  const { listener, sent, respond } = listening();
+  respond(nothing);
   const shards = [new Calls(0, 1), new Calls(1, 1)];
   const read = (shard: number): void =>
-    answer({ ...nothing, pages: [shards[shard]!.read(2, sent()!.cursors[shard] ?? noCursor)] });
+    respond({ ...nothing, pages: [shards[shard]!.read(2, sent()!.cursors[shard] ?? noCursor)] });
   const rows = [0, 1, 2, 3];
   for (const row of rows) shards[0]!.call(row, nameOf(row), [1, 2]);
   read(0);

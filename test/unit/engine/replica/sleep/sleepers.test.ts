@@ -198,10 +198,10 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   await produce(cluster, 1, 6);
   await untilAsleep(cluster);
   const leader = cluster.nodes.get(1)!;
-  let answer: readonly number[] | undefined;
-  leader.partition(clusterTopic, 0).deleteRecordsBefore(2, 5000, (...told) => void (answer = told));
-  await until(cluster, () => answer !== undefined, 'the deletion is answered');
-  assert.deepEqual(answer, [0, 2]);
+  let response: readonly number[] | undefined;
+  leader.partition(clusterTopic, 0).deleteRecordsBefore(2, 5000, (...told) => void (response = told));
+  await until(cluster, () => response !== undefined, 'the deletion is answered');
+  assert.deepEqual(response, [0, 2]);
   await untilAsleep(cluster);
   // As retention does, without a request.
   const partition = leader.partition(clusterTopic, 0);

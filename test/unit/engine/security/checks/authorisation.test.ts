@@ -13,7 +13,7 @@ import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
 import { Reader } from '../../../../../engine/protocol/reader.ts';
 import { Writer } from '../../../../../engine/protocol/writer.ts';
 import type { Access } from '../../../../../engine/security/access.ts';
-import { type Authorisation, unchecked } from '../../../../../engine/security/checks/authorisation.ts';
+import { type Authorization, unchecked } from '../../../../../engine/security/checks/authorisation.ts';
 import type { AnyCheck } from '../../../../../engine/security/checks/check.ts';
 import { anonymous } from '../../../../../engine/security/principal.ts';
 import { readSchema } from '../../../../../tools/generate/output.ts';
@@ -91,9 +91,9 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
   const { minVersion, maxVersion, name, flexibleFrom, loadResponse } = apiRow(key)!;
   const codec = await loadResponse();
   const all = new Set<string>();
-  const written = (answer: object, version: number): object => {
+  const written = (response: object, version: number): object => {
     const writer = new Writer();
-    codec.encode(writer, answer, version);
+    codec.encode(writer, response, version);
     return codec.decode(new Reader(writer.toBytes()), version);
   };
   for (let version = Math.max(minVersion, codec.lowestVersion); version <= maxVersion; version++) {
@@ -114,16 +114,16 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
           topicName: (id) => `topic ${id}`,
         });
         const where = `${name} ${version}, ${style}`;
-        if ('refusal' in checked) {
+        if ('errorCode' in checked) {
           assert.ok(mercy < 10, where);
           // Refusals of the controller's APIs have their own form.
           if (!decidedApis.some((api) => api.key === key)) {
-            const told = written({ errorCode: checked.refusal }, version);
-            if (version === maxVersion) assert.ok(hasErrorCode(told, checked.refusal), where);
+            const told = written({ errorCode: checked.errorCode }, version);
+            if (version === maxVersion) assert.ok(hasErrorCode(told, checked.errorCode), where);
           }
-        } else if ('answer' in checked) {
+        } else if ('response' in checked) {
           assert.ok(mercy < 10, where);
-          written(checked.answer, version);
+          written(checked.response, version);
         } else if (checked.complete !== undefined) {
           written(checked.complete({} as never), version);
           // The answer must have as many groups as the request.
@@ -138,7 +138,7 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
 }
 
 /** The permissions that a row names beside the operation on each resource: 'unless Create on Cluster is allowed'. */
-function namedBy({ needs }: Authorisation): Set<string> {
+function namedBy({ needs }: Authorization): Set<string> {
   const named = new Set<string>();
   for (const { operation, resource, when } of needs.filter(({ isInHandler }) => !isInHandler)) {
     named.add(`${operation} on ${resource}`);
@@ -149,7 +149,7 @@ function namedBy({ needs }: Authorisation): Set<string> {
   return named;
 }
 
-const tables: readonly (readonly [string, readonly Pick<Api<never>, 'key' | 'authorise'>[]])[] = [
+const tables: readonly (readonly [string, readonly Pick<Api<never>, 'key' | 'authorize'>[]])[] = [
   ["brokers' listeners", brokerApis],
   ["controllers' listeners", controllerApis],
   ['the controller', decidedApis],
@@ -158,10 +158,10 @@ const tables: readonly (readonly [string, readonly Pick<Api<never>, 'key' | 'aut
 for (const [title, apis] of tables) {
   test(`CVE-2026-41115: in the table of ${title}, each check asks for what its row names, and no more`, async () => {
     let count = 0;
-    for (const { key, authorise } of apis) {
-      if (authorise === 'atController' || authorise.check === unchecked) continue;
-      const asked = await askedBy(key, authorise.check);
-      assert.deepEqual([...asked].sort(), [...namedBy(authorise)].sort(), apiRow(key)!.name);
+    for (const { key, authorize } of apis) {
+      if (authorize === 'atController' || authorize.check === unchecked) continue;
+      const asked = await askedBy(key, authorize.check);
+      assert.deepEqual([...asked].sort(), [...namedBy(authorize)].sort(), apiRow(key)!.name);
       count += 1;
     }
     assert.ok(count >= 10);
@@ -169,12 +169,12 @@ for (const [title, apis] of tables) {
 }
 
 test('the check of each private API asks for what its row names, and no more', async () => {
-  const checked = privateApis.filter(({ authorise }) => authorise.check !== unchecked);
+  const checked = privateApis.filter(({ authorize }) => authorize.check !== unchecked);
   assert.ok(checked.length >= 5);
-  for (const { name, carrierKey, authorise } of checked) {
+  for (const { name, carrierKey, authorize } of checked) {
     assert.deepEqual(
-      [...(await askedBy(carrierKey, authorise.check, true))].sort(),
-      [...namedBy(authorise)].sort(),
+      [...(await askedBy(carrierKey, authorize.check, true))].sort(),
+      [...namedBy(authorize)].sort(),
       name,
     );
   }

@@ -6,7 +6,7 @@ import type { CreateTopicsRequest } from '#engine/protocol/generated/create-topi
 import { freeAccess } from '#engine/security/access.ts';
 import type { CheckContext } from '#engine/security/checks/check.ts';
 import { checkAlterConfigs } from '#engine/security/checks/cluster.ts';
-import { deadLetterRefusal, groupDeadLetterRefusal } from '#engine/security/checks/retry-topics.ts';
+import { deadLetterError, groupDeadLetterError } from '#engine/security/checks/retry-topics.ts';
 import { checkCreateTopics } from '#engine/security/checks/topics.ts';
 
 const naming = (value: string | null) => [{ name: 'errors.deadletterqueue.topic.name', value }];
@@ -30,14 +30,14 @@ function altered(value: string | null, denied: string, resourceType: number = co
   const resources = [{ resourceType, resourceName: 'retries', configs: naming(value) }];
   const checked = checkAlterConfigs({ resources }, denying(denied));
   assert.ok('request' in checked);
-  const answers = checked.complete?.({}).responses ?? [];
-  return [checked.request.resources.length, answers.map((one) => [one.errorCode, one.errorMessage])];
+  const responses = checked.complete?.({}).responses ?? [];
+  return [checked.request.resources.length, responses.map((one) => [one.errorCode, one.errorMessage])];
 }
 
 const passed = [1, []];
 
 test('only a client that may read a topic and write its dead-letter topic may join the two', () => {
-  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, deadLetterRefusal]]];
+  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, deadLetterError]]];
   for (const change of [created, altered]) {
     assert.deepEqual(change('dlq.a', 'Write dlq.b'), passed);
     assert.deepEqual(change('dlq.a', 'Write dlq.a'), refused);
@@ -49,7 +49,7 @@ test('only a client that may read a topic and write its dead-letter topic may jo
 
 test('the dead-letter topic of a share group needs Write on that topic', () => {
   const { group } = configResourceType;
-  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, groupDeadLetterRefusal]]];
+  const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, groupDeadLetterError]]];
   for (const name of ['dlq.a', '\u0001dlq.a ']) assert.deepEqual(altered(name, 'Write dlq.a', group), refused);
   for (const name of ['dlq.b', '', null]) assert.deepEqual(altered(name, 'Write dlq.a', group), passed);
 });

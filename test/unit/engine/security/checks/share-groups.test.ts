@@ -22,8 +22,8 @@ test('only nodes of the cluster reach share state', () => {
   };
   assert.deepEqual(checkShareState(request, allowing('ClusterAction kafka-cluster')), { request });
   const checked = checkShareState(request, allowing('Read g', 'Alter kafka-cluster'));
-  assert.ok('answer' in checked);
-  const { partition, errorCode: code } = checked.answer.results![0].partitions![0];
+  assert.ok('response' in checked);
+  const { partition, errorCode: code } = checked.response.results![0].partitions![0];
   assert.deepEqual([partition, code], [3, errorCode.CLUSTER_AUTHORIZATION_FAILED]);
 });
 

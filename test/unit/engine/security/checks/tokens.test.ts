@@ -9,7 +9,7 @@ import { userPrincipal } from '#engine/security/sasl/exchange.ts';
 test('a delegation token for another user needs CreateTokens on that user', () => {
   const allows = (...asked: string[]): boolean => asked.join(' ') === 'CreateTokens User User:bob';
   const context = { access: { ...freeAccess, isFree: false, allows }, principal: userPrincipal('alice') };
-  const refusalFor = (ownerPrincipalName: string | null) => {
+  const errorFor = (ownerPrincipalName: string | null) => {
     const request = {
       ownerPrincipalType: 'User',
       ownerPrincipalName,
@@ -18,10 +18,10 @@ test('a delegation token for another user needs CreateTokens on that user', () =
       unknownTaggedFields: [],
     };
     const checked = checkCreateToken(request, context as unknown as CheckContext);
-    return 'refusal' in checked ? checked.refusal : errorCode.NONE;
+    return 'errorCode' in checked ? checked.errorCode : errorCode.NONE;
   };
   const { NONE, DELEGATION_TOKEN_AUTHORIZATION_FAILED } = errorCode;
-  assert.deepEqual([null, 'alice', 'bob', 'admin'].map(refusalFor), [
+  assert.deepEqual([null, 'alice', 'bob', 'admin'].map(errorFor), [
     NONE,
     NONE,
     NONE,

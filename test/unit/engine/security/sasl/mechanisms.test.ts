@@ -79,21 +79,21 @@ test('the right password logs in and a wrong one does not, with every mechanism'
 
 test('a delegation token logs in as its owner until it expires', async () => {
   const users = await usersWith('alice', 'x');
-  const logIn = (name: string): Promise<SaslStep> => {
+  const login = (name: string): Promise<SaslStep> => {
     const password = toBase64(tokenHmac(digests, secret, name));
     return run(
       new ScramClient(sha512, { name, password, isToken: true }, digests),
       new ScramServer(sha512, users, digests),
     );
   };
-  const step = await logIn('good');
+  const step = await login('good');
   assert(step.kind === 'authenticated');
   assert.deepEqual(step.session, {
     principal: { type: 'User', name: 'carol', fromToken: true },
     expiresAtMs: 2_000_000,
   });
-  assert.equal((await logIn('old')).kind, 'refused');
-  assert.equal((await logIn('none')).kind, 'refused');
+  assert.equal((await login('old')).kind, 'refused');
+  assert.equal((await login('none')).kind, 'refused');
 });
 
 test('CVE-2017-12610: SASL authzid let one user be another', async () => {
@@ -110,7 +110,7 @@ test('CVE-2017-12610: SASL authzid let one user be another', async () => {
 
 test('CVE-2024-56128: SCRAM server did not compare the final nonce', async () => {
   const users = await usersWith('alice', 'a');
-  const logInWith = async (change: (final: string) => string): Promise<SaslStep> => {
+  const authenticateWith = async (change: (final: string) => string): Promise<SaslStep> => {
     const client = new ScramClient(sha256, { name: 'alice', password: 'a' }, digests);
     const server = new ScramServer(sha256, users, digests);
     const first = await server.next(client.first());
@@ -118,16 +118,16 @@ test('CVE-2024-56128: SCRAM server did not compare the final nonce', async () =>
     const final = await client.next(first.bytes);
     return server.next(utf8(change(Buffer.from(final!).toString())));
   };
-  assert.equal((await logInWith((final) => final)).kind, 'authenticated');
+  assert.equal((await authenticateWith((final) => final)).kind, 'authenticated');
   // librdkafka 2.0 repeats its own nonce.
-  assert.equal((await logInWithOldLibrdkafka(users)).kind, 'authenticated');
-  const otherNonce = await logInWith((final) => final.replace(/r=.{4}/, 'r=AAAA'));
+  assert.equal((await authenticateWithOldLibrdkafka(users)).kind, 'authenticated');
+  const otherNonce = await authenticateWith((final) => final.replace(/r=.{4}/, 'r=AAAA'));
   assert(otherNonce.kind === 'refused' && /nonce/.test(otherNonce.reason));
-  const otherHeader = await logInWith((final) => final.replace('c=biws', 'c=eSws'));
+  const otherHeader = await authenticateWith((final) => final.replace('c=biws', 'c=eSws'));
   assert(otherHeader.kind === 'refused' && /header/.test(otherHeader.reason));
 });
 
-async function logInWithOldLibrdkafka(users: StoredScramUsers): Promise<SaslStep> {
+async function authenticateWithOldLibrdkafka(users: StoredScramUsers): Promise<SaslStep> {
   const server = new ScramServer(sha256, users, digests);
   const bare = 'n=alice,r=mine';
   const first = await server.next(utf8(`n,,${bare}`));
@@ -228,13 +228,13 @@ test('a name that does not exist is answered like one that does', async () => {
 test('the client refuses servers that do not know the credential, or ask for too much work', async () => {
   const client = (): ScramClient => new ScramClient(sha256, { name: 'alice', password: 'a' }, digests);
   const nonceOf = (one: ScramClient): string => /r=([^,]*)/.exec(Buffer.from(one.first()).toString())![1]!;
-  const answer = async (rest: string, prefix?: string): Promise<unknown> => {
+  const respond = async (rest: string, prefix?: string): Promise<unknown> => {
     const one = client();
     return one.next(utf8(`r=${prefix ?? nonceOf(one)}more,${rest}`));
   };
-  await assert.rejects(answer('s=AAAA,i=1'), /iterations/);
-  await assert.rejects(answer('s=AAAA,i=100000000'), /iterations/);
-  await assert.rejects(answer('s=AAAA,i=4096', 'other'), /nonce/);
+  await assert.rejects(respond('s=AAAA,i=1'), /iterations/);
+  await assert.rejects(respond('s=AAAA,i=100000000'), /iterations/);
+  await assert.rejects(respond('s=AAAA,i=4096', 'other'), /nonce/);
   const fooled = client();
   await fooled.next(utf8(`r=${nonceOf(fooled)}more,s=AAAA,i=4096`));
   await assert.rejects(async () => fooled.next(utf8('v=AAAA')), /could not prove/);

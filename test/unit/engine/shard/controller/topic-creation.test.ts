@@ -15,16 +15,16 @@ import { serverProperties } from '../../../../support/worlds/controller-fixture.
 async function asked(properties: Readonly<Record<string, string>>): Promise<unknown[]> {
   const sizes: unknown[] = [];
   const forwarder: Pick<Forwarder, 'send'> = {
-    send: (_key, version, _origin, body, answered) => {
+    send: (_key, version, _origin, body, onResponse) => {
       const { topics } = decodeCreateTopicsRequest(new Reader(body), version);
       for (const { name, numPartitions, replicationFactor } of topics) {
         sizes.push([name, numPartitions, replicationFactor]);
       }
       const writer = new Writer();
       const codes = [errorCode.TOPIC_ALREADY_EXISTS, errorCode.INVALID_REPLICATION_FACTOR];
-      const answers = topics.map(({ name }, index) => ({ name, errorCode: codes[index]! }));
-      encodeCreateTopicsResponse(writer, { topics: answers }, version);
-      answered(writer.toBytes());
+      const responses = topics.map(({ name }, index) => ({ name, errorCode: codes[index]! }));
+      encodeCreateTopicsResponse(writer, { topics: responses }, version);
+      onResponse(writer.toBytes());
     },
   };
   const config = parseBrokerConfig(new Map([...serverProperties, ...Object.entries(properties)]));

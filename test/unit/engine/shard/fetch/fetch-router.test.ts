@@ -31,9 +31,9 @@ function fetchFrom(offsets: ReadonlyMap<number, number>, options: FetchOptions =
 }
 
 function fetched(client: FakeClient): PartitionData[] {
-  const [answer] = client.answers();
-  assert.ok(answer !== undefined, 'no answer');
-  return decodeFetchResponse(new Reader(answer, 5), versions.fetch).responses[0]!.partitions;
+  const [response] = client.respondsTo();
+  assert.ok(response !== undefined, 'no answer');
+  return decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions;
 }
 
 test('records that come while another partition is still being looked at end the wait', async () => {
@@ -68,7 +68,7 @@ test('more to read than 32 bits can count is no less than was asked for', async 
   const partitions = Array.from({ length: 8 }, (_, partition) => partition);
   client.send(produceTo(partitions));
   await group.settle();
-  client.answers();
+  client.respondsTo();
   t.mock.method(PartitionLog.prototype, 'bytesBetween', () => 2 ** 29);
   const options = { maxWaitMs: 60_000, partitionMaxBytes: 2 ** 30 };
   client.send(fetchFrom(new Map(partitions.map((partition) => [partition, 0])), options));
@@ -81,14 +81,14 @@ test('of a partition whose shard died nothing is told but that', async () => {
   const client = group.connect(0);
   client.send(produceTo([0, 1]));
   await group.settle();
-  client.answers();
+  client.respondsTo();
   client.send(fetchFrom(new Map([0, 1].map((partition) => [partition, 0]))));
   group.memory.renew(1);
   group.shards[0]!.renewLink(group.memory.link(0, 1));
   await group.settle();
-  const answered = fetched(client);
-  const lost = answered.filter((data) => data.errorCode !== 0);
-  assert.equal(answered.length - lost.length, 1);
+  const responded = fetched(client);
+  const lost = responded.filter((data) => data.errorCode !== 0);
+  assert.equal(responded.length - lost.length, 1);
   for (const { errorCode: code, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, records } of lost) {
     assert.equal(code, errorCode.NOT_LEADER_OR_FOLLOWER);
     assert.deepEqual([highWatermark, lastStableOffset, logStartOffset], [-1n, -1n, -1n]);
@@ -102,7 +102,7 @@ test('fetches that wait for a disk leave credits to those who produce', async ()
   const producer = group.connect(0);
   producer.send(produceTo([0, 1]));
   await group.settle();
-  assert.equal(producer.answers().length, 1);
+  assert.equal(producer.respondsTo().length, 1);
 
   kinds.add('read');
   const consumers = Array.from({ length: ringLimitsFor(2).credits + 100 }, () => group.connect(0));
@@ -112,7 +112,7 @@ test('fetches that wait for a disk leave credits to those who produce', async ()
   assert.ok(held.length > 0);
   producer.send(produceTo([0, 1]));
   await group.settle();
-  assert.equal(producer.answers().length, 1, 'the produce is answered');
+  assert.equal(producer.respondsTo().length, 1, 'the produce is answered');
 
   kinds.clear();
   let left = consumers.length;
@@ -120,7 +120,7 @@ test('fetches that wait for a disk leave credits to those who produce', async ()
     for (const read of held.splice(0)) read();
     group.clock.advance(1);
     await group.settle();
-    left -= consumers.filter((consumer) => consumer.answers().length === 1).length;
+    left -= consumers.filter((consumer) => consumer.respondsTo().length === 1).length;
   }
 });
 
@@ -131,7 +131,7 @@ async function batchesOfThreeSizes(group: ShardGroup, client: FakeClient): Promi
     for (const [partition, records] of batches.entries()) client.send(produceTo([partition], records));
     await group.settle();
   }
-  client.answers();
+  client.respondsTo();
   return batches.map(({ length }) => length);
 }
 
@@ -165,7 +165,7 @@ test('a first batch that is larger than its partition may have counts in full to
     assert.equal(fetched(client)[0]!.records!.length, size);
     ask(size + 1);
     await group.settle();
-    assert.equal(client.answers().length, 0, 'it waits');
+    assert.equal(client.respondsTo().length, 0, 'it waits');
     group.clock.advance(60_000);
     await group.settle();
     assert.equal(fetched(client)[0]!.records!.length, size);
@@ -192,7 +192,7 @@ test('a shard that dies, or a client that goes, while sizes of batches are looke
     kinds.clear();
     for (const read of held.splice(0)) read();
     await group.settle();
-    assert.equal(client.answers().length, event === 'the shard dies' ? 1 : 0);
+    assert.equal(client.respondsTo().length, event === 'the shard dies' ? 1 : 0);
     const other = group.connect(0);
     other.send(fetchFrom(new Map([[0, 0]])));
     await group.settle();

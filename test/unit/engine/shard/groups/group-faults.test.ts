@@ -17,7 +17,6 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import {
-  answerOf,
   call,
   commitOf,
   frame,
@@ -27,6 +26,7 @@ import {
   ownerOf,
   partitions,
   readAgain,
+  responseOf,
   shards,
   topic,
 } from './sharded-groups.ts';
@@ -86,7 +86,7 @@ test('a member with text that does not fit into a record cannot join', async () 
   const longest = await frame(apiKey.JoinGroup, 4, wanted, 'x'.repeat(32_767));
   client.send(longest);
   await group.settle();
-  const unnamed = await answerOf<JoinGroupResponse>(client, apiKey.JoinGroup, 4);
+  const unnamed = await responseOf<JoinGroupResponse>(client, apiKey.JoinGroup, 4);
   assert.equal(unnamed?.errorCode, errorCode.INVALID_REQUEST);
   assert.deepEqual((await call<ListGroupsResponse>(group, client, apiKey.ListGroups, 4, {})).groups, []);
 });
@@ -159,8 +159,8 @@ test('a group with the longest possible id can commit and delete any number of o
   const append = mock.method(replicas, 'append');
   const commit = async (indexes: readonly number[]): Promise<number> => {
     const request = commitOf(id, indexes, '');
-    const answer = await call<OffsetCommitResponse>(group, client, apiKey.OffsetCommit, 8, request);
-    return answer.topics[0]!.partitions[0]!.errorCode;
+    const response = await call<OffsetCommitResponse>(group, client, apiKey.OffsetCommit, 8, request);
+    return response.topics[0]!.partitions[0]!.errorCode;
   };
   const indexes = Array.from({ length: 90 }, (_, index) => index);
   for (let from = 0; from < 90; from += 30) assert.equal(await commit(indexes.slice(from, from + 30)), 0);
@@ -183,8 +183,8 @@ test('after a failure a partition of groups is read again, and its shard continu
   const { replicas } = group.shards[owner]!;
   const commit = async (shard: number, metadata: string): Promise<number> => {
     const request = commitOf('g', [1], metadata);
-    const answer = await call<OffsetCommitResponse>(group, group.connect(shard), apiKey.OffsetCommit, 8, request);
-    return answer.topics[0]!.partitions[0]!.errorCode;
+    const response = await call<OffsetCommitResponse>(group, group.connect(shard), apiKey.OffsetCommit, 8, request);
+    return response.topics[0]!.partitions[0]!.errorCode;
   };
   for (const shard of [owner, (owner + 1) % shards]) {
     assert.equal(await commit(shard, `by ${shard}`), 0);

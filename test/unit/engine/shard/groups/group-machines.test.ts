@@ -24,7 +24,6 @@ import { type OldRecord, oldBatch, oldWrapper } from '../../../../support/sample
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 import {
-  answerOf,
   call,
   commitOf,
   frame,
@@ -33,6 +32,7 @@ import {
   ownerOf,
   partitions,
   readAgain,
+  responseOf,
   shards,
   topic,
 } from './sharded-groups.ts';
@@ -70,7 +70,7 @@ test('members on every shard are in one group; who waits holds nobody up', async
   group.clock.advance(3000);
   group.clock.advance(3000);
   await group.settle();
-  const joined = await Promise.all(clients.map((client) => answerOf<JoinGroupResponse>(client, apiKey.JoinGroup, 3)));
+  const joined = await Promise.all(clients.map((client) => responseOf<JoinGroupResponse>(client, apiKey.JoinGroup, 3)));
   assert.deepEqual(
     joined.map((one) => [one?.errorCode, one?.generationId]),
     [
@@ -96,7 +96,7 @@ test('however many wait to join, other requests are served; a closed connection 
   group.clock.advance(3000);
   group.clock.advance(3000);
   await group.settle();
-  const joined = await answerOf<JoinGroupResponse>(waiting[0]!, apiKey.JoinGroup, 3);
+  const joined = await responseOf<JoinGroupResponse>(waiting[0]!, apiKey.JoinGroup, 3);
   assert.equal(joined?.errorCode, 0);
   for (const shard of group.shards) {
     const stats = shard.stats();
@@ -112,14 +112,14 @@ test('what no chunk holds crosses from shard to shard all the same', async () =>
   const metadata = 'x'.repeat(4000);
   for (let from = 0; from < 3000; from += 200) {
     const indexes = Array.from({ length: 200 }, (_, index) => from + index);
-    const answer = await call<OffsetCommitResponse>(
+    const response = await call<OffsetCommitResponse>(
       group,
       client,
       apiKey.OffsetCommit,
       8,
       commitOf('g', indexes, metadata),
     );
-    assert.ok(answer.topics[0]!.partitions.every((partition) => partition.errorCode === 0));
+    assert.ok(response.topics[0]!.partitions.every((partition) => partition.errorCode === 0));
   }
   const request = { groups: [{ groupId: 'g', topics: null }] };
   const fetched = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, request);
@@ -143,9 +143,9 @@ test('commits of one connection are under way together, are written in their ord
   for (let idle = 0; idle < 3; idle++) {
     while (group.turn()) {
       idle = 0;
-      const answers = client.answers();
-      if (answers.length > 0) sizes.push(answers.length);
-      fetched.push(...answers.slice(-1));
+      const responses = client.respondsTo();
+      if (responses.length > 0) sizes.push(responses.length);
+      fetched.push(...responses.slice(-1));
     }
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -172,7 +172,7 @@ test('a partition that is led again is read in slices; who asks meanwhile is tol
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup('g', partitions));
   shard.apply(shardDelta({ follow: [row] }));
   await group.settle();
-  const refused = await answerOf<JoinGroupResponse>(waiting, apiKey.JoinGroup, 3);
+  const refused = await responseOf<JoinGroupResponse>(waiting, apiKey.JoinGroup, 3);
   assert.equal(refused?.errorCode, errorCode.NOT_COORDINATOR);
   shard.apply(shardDelta({ lead: [row] }));
   await group.settle();
@@ -203,12 +203,12 @@ test('records that make no sense are passed over, and the others are known; comp
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [1], 'before'));
   const produce = async (records: Uint8Array): Promise<void> => {
     const topicData = [{ name: offsets.name, partitionData: [{ index: partition, records }] }];
-    const answer = await call<ProduceResponse>(group, client, apiKey.Produce, 9, {
+    const response = await call<ProduceResponse>(group, client, apiKey.Produce, 9, {
       acks: -1,
       timeoutMs: 1000,
       topicData,
     });
-    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   };
   const nonsense = new BatchBuilder();
   for (const key of [[], [0], [0, 1], [0, 1, 0, 9, 1], [0, 2, 0, 1, 103], [0, 9, 1], [255, 255], [0, 3, 0, 1, 103]]) {
@@ -293,9 +293,9 @@ test('a directory that goes offline takes its groups along', async () => {
   await group.settle();
   disk.fail('for the test');
   const beat = { groupId: 'g', generationId: 1, memberId: 'm' };
-  const answer = await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 4, beat);
-  assert.equal(answer.errorCode, errorCode.NOT_COORDINATOR);
-  const refused = await answerOf<JoinGroupResponse>(waiting, apiKey.JoinGroup, 3);
+  const response = await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 4, beat);
+  assert.equal(response.errorCode, errorCode.NOT_COORDINATOR);
+  const refused = await responseOf<JoinGroupResponse>(waiting, apiKey.JoinGroup, 3);
   assert.equal(refused?.errorCode, errorCode.NOT_COORDINATOR);
 });
 
@@ -338,8 +338,8 @@ test('offsets that are committed after the tombstone of their group are read (KA
   const records = new BatchBuilder().append(group.clock.wallMs(), key, null).build(checksum);
   const topicData = [{ name: offsets.name, partitionData: [{ index: partition, records }] }];
   const request = { acks: -1, timeoutMs: 1000, topicData };
-  const answer = await call<ProduceResponse>(group, client, apiKey.Produce, 9, request);
-  assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+  const response = await call<ProduceResponse>(group, client, apiKey.Produce, 9, request);
+  assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [2], 'after'));
   await readAgain(group, owner, topics.partitionRow(topics.findByNameString(offsets.name), partition));
   const asked = { groups: [{ groupId: 'g', topics: null }] };
@@ -408,7 +408,7 @@ test('members whose heartbeats were not read, for the process did not run, are n
   await group.settle();
   group.clock.advance(3000);
   await group.settle();
-  const joined = (await answerOf<JoinGroupResponse>(client, apiKey.JoinGroup, 3))!;
+  const joined = (await responseOf<JoinGroupResponse>(client, apiKey.JoinGroup, 3))!;
   const member = { groupId: 'g', generationId: joined.generationId, memberId: joined.memberId };
   await call(group, client, apiKey.SyncGroup, 2, { ...member, assignments: [] });
   const beat = async () => (await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 3, member)).errorCode;
@@ -426,7 +426,7 @@ test('while there is no offsets topic nobody coordinates', async () => {
   const group = new ShardGroup(shards, [topic]);
   const client = group.connect(0);
   const beat = { groupId: 'g', generationId: 1, memberId: 'm' };
-  const answer = await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 4, beat);
-  assert.equal(answer.errorCode, errorCode.NOT_COORDINATOR);
+  const response = await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 4, beat);
+  assert.equal(response.errorCode, errorCode.NOT_COORDINATOR);
   assert.deepEqual((await call<ListGroupsResponse>(group, client, apiKey.ListGroups, 5, {})).groups, []);
 });

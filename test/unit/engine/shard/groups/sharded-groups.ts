@@ -17,11 +17,11 @@ export async function frame(key: number, version: number, message: object, clien
   return requestFrame(key, version, (writer) => codec.encode(writer, message, version), { clientId });
 }
 
-export async function answerOf<T>(client: FakeClient, key: number, version: number): Promise<T | undefined> {
-  const [answer] = client.answers();
-  if (answer === undefined) return undefined;
+export async function responseOf<T>(client: FakeClient, key: number, version: number): Promise<T | undefined> {
+  const [response] = client.respondsTo();
+  if (response === undefined) return undefined;
   const row = apiRow(key)!;
-  const reader = new Reader(answer.slice(), 4);
+  const reader = new Reader(response.slice(), 4);
   if (row.responseHeaderVersion(version) === 1) reader.skipTags();
   return (await row.loadResponse()).decode(reader, version) as T;
 }
@@ -37,9 +37,9 @@ export async function call<T>(
 ): Promise<T> {
   client.send(change(await frame(key, version, message)));
   await group.settle();
-  const answer = await answerOf<T>(client, key, version);
-  assert.ok(answer !== undefined, 'no answer');
-  return answer;
+  const response = await responseOf<T>(client, key, version);
+  assert.ok(response !== undefined, 'no answer');
+  return response;
 }
 
 export function joining(groupId: string, memberId = ''): object {

@@ -18,7 +18,6 @@ import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { firstDirectory, partitionState } from '../../../../support/worlds/partition-state.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import {
-  answerOf,
   call,
   commitOf,
   frame,
@@ -27,6 +26,7 @@ import {
   offsets,
   ownerOf,
   partitions,
+  responseOf,
   topic,
 } from './sharded-groups.ts';
 
@@ -114,7 +114,7 @@ test('while too few replicas are in sync members are served, and told what is co
   await send(apiKey.OffsetCommit, 8, commitOf(other, [1], 'after'));
   const joins = await send(apiKey.JoinGroup, 3, joining('g'));
   await replicated.pass(3000);
-  const joined = (await answerOf<JoinGroupResponse>(joins, apiKey.JoinGroup, 3))!;
+  const joined = (await responseOf<JoinGroupResponse>(joins, apiKey.JoinGroup, 3))!;
   const member = { groupId: 'g', generationId: joined.generationId, memberId: joined.memberId };
   await send(apiKey.SyncGroup, 2, { ...member, assignments: [] });
 
@@ -127,10 +127,10 @@ test('while too few replicas are in sync members are served, and told what is co
   assert.equal(refused.topics[0]!.partitions[0]!.errorCode, errorCode.COORDINATOR_NOT_AVAILABLE);
   const stable = { groups: [{ groupId: other, topics: null }], requireStable: true };
   const waits = await send(apiKey.OffsetFetch, 8, stable);
-  assert.equal(await answerOf(waits, apiKey.OffsetFetch, 8), undefined);
+  assert.equal(await responseOf(waits, apiKey.OffsetFetch, 8), undefined);
 
   await replicated.rejoined();
-  const { groups } = (await answerOf<OffsetFetchResponse>(waits, apiKey.OffsetFetch, 8))!;
+  const { groups } = (await responseOf<OffsetFetchResponse>(waits, apiKey.OffsetFetch, 8))!;
   assert.equal(groups[0]!.topics[0]!.partitions[0]!.metadata, 'after');
   assert.equal(await replicated.told(), 'after');
 });
@@ -151,8 +151,8 @@ test('more that is not committed than is kept in memory is waited for', async ()
     const topicData = [{ name: offsets.name, partitionData: [{ index: partition, records: batch.build(checksum) }] }];
     const client = group.connect(0);
     const request = { acks: 1, timeoutMs: 1000, topicData };
-    const answer = await call<ProduceResponse>(group, client, apiKey.Produce, 9, request);
-    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0);
+    const response = await call<ProduceResponse>(group, client, apiKey.Produce, 9, request);
+    assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   }
   await replicated.elect([1]);
   assert.equal(await replicated.told(), errorCode.COORDINATOR_LOAD_IN_PROGRESS);

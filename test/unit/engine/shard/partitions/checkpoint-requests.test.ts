@@ -4,22 +4,22 @@ import { CheckpointRequests } from '#engine/shard/partitions/checkpoint-requests
 
 test('one write is under way at a time, and who comes meanwhile is answered by the next', () => {
   let asked = 0;
-  const answers: string[] = [];
+  const responses: string[] = [];
   const requests = new CheckpointRequests(() => {
     asked += 1;
   });
-  requests.write(() => answers.push('a'));
-  requests.write(() => answers.push('b'));
-  requests.write(() => answers.push('c'));
+  requests.write(() => responses.push('a'));
+  requests.write(() => responses.push('b'));
+  requests.write(() => responses.push('c'));
   assert.equal(asked, 1);
   requests.written();
-  assert.deepEqual(answers, ['a']);
+  assert.deepEqual(responses, ['a']);
   assert.equal(asked, 2);
   requests.written();
-  assert.deepEqual(answers, ['a', 'b', 'c']);
+  assert.deepEqual(responses, ['a', 'b', 'c']);
   assert.equal(asked, 2);
-  requests.write(() => answers.push('d'));
+  requests.write(() => responses.push('d'));
   assert.equal(asked, 3);
   requests.written();
-  assert.deepEqual(answers.at(-1), 'd');
+  assert.deepEqual(responses.at(-1), 'd');
 });

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Answerer, Questions } from '#engine/shard/partitions/questions.ts';
+import { type Responder, ShardRequests } from '#engine/shard/partitions/questions.ts';
 import type { Mesh } from '#engine/threads/mesh.ts';
 
 interface Sent {
   readonly thread: number;
-  readonly message: { readonly type: string; readonly id: number; readonly answer?: unknown };
+  readonly message: { readonly type: string; readonly id: number; readonly response?: unknown };
 }
 
 /** One thread's end, with what it sends; `fits` false: every message is too large. */
-function thread(answerer: Answerer, fits = true) {
+function thread(responder: Responder, fits = true) {
   const sent: Sent[] = [];
   const links = new Map([1, 2].map((number) => [number, { isDead: false }]));
   const mesh = {
@@ -20,13 +20,13 @@ function thread(answerer: Answerer, fits = true) {
       return fits;
     },
   };
-  return { questions: new Questions(mesh as unknown as Mesh, answerer), sent, links };
+  return { requests: new ShardRequests(mesh as unknown as Mesh, responder), sent, links };
 }
 
 test('a question that is given up is told so, and its answer goes nowhere', () => {
-  const { questions, sent } = thread(() => undefined);
-  const answers: unknown[] = [];
-  const asked = questions.ask(1, { kind: 'barrier' }, (answer) => answers.push(answer));
+  const { requests, sent } = thread(() => undefined);
+  const responses: unknown[] = [];
+  const asked = requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response));
   asked.cancel();
   asked.cancel();
   assert.deepEqual(
@@ -36,30 +36,30 @@ test('a question that is given up is told so, and its answer goes nowhere', () =
       ['cancel', 1],
     ],
   );
-  questions.answered({ type: 'answer', id: 1, answer: 'late' });
-  assert.deepEqual(answers, []);
+  requests.onResponse({ type: 'answer', id: 1, response: 'late' });
+  assert.deepEqual(responses, []);
 });
 
 test('whoever answers lets go of what is given up, and of all that a thread had asked that died', () => {
   const cancelled: string[] = [];
-  const open = new Map<string, (answer: unknown) => void>();
-  const { questions, sent } = thread((question, answer) => {
-    const { name } = question as unknown as { name: string };
-    open.set(name, answer);
+  const open = new Map<string, (response: unknown) => void>();
+  const { requests, sent } = thread((request, respond) => {
+    const { name } = request as unknown as { name: string };
+    open.set(name, respond);
     return () => cancelled.push(name);
   });
-  for (const [id, name] of ['a', 'b', 'c'].entries()) questions.asked(1, { type: 'ask', id, question: { name } });
-  questions.asked(2, { type: 'ask', id: 0, question: { name: 'd' } });
+  for (const [id, name] of ['a', 'b', 'c'].entries()) requests.asked(1, { type: 'ask', id, request: { name } });
+  requests.asked(2, { type: 'ask', id: 0, request: { name: 'd' } });
   open.get('a')!('done');
-  questions.cancelled(1, { type: 'cancel', id: 0 });
+  requests.cancelled(1, { type: 'cancel', id: 0 });
   assert.deepEqual(cancelled, [], 'answered before');
-  questions.cancelled(1, { type: 'cancel', id: 1 });
+  requests.cancelled(1, { type: 'cancel', id: 1 });
   assert.deepEqual(cancelled, ['b']);
-  questions.failPeer(1);
+  requests.failPeer(1);
   assert.deepEqual(cancelled, ['b', 'c']);
   open.get('d')!('also done');
   assert.deepEqual(
-    sent.map(({ thread: to, message }) => [to, message.answer]),
+    sent.map(({ thread: to, message }) => [to, message.response]),
     [
       [1, 'done'],
       [2, 'also done'],
@@ -68,39 +68,39 @@ test('whoever answers lets go of what is given up, and of all that a thread had 
 });
 
 test('an answer to a thread that died meanwhile is not sent to its successor', () => {
-  let answer: (answer: unknown) => void = () => {};
-  const { questions, sent, links } = thread((_question, given) => {
-    answer = given;
+  let respond: (response: unknown) => void = () => {};
+  const { requests, sent, links } = thread((_request, given) => {
+    respond = given;
     return undefined;
   });
-  questions.asked(1, { type: 'ask', id: 7, question: {} });
+  requests.asked(1, { type: 'ask', id: 7, request: {} });
   links.get(1)!.isDead = true;
-  answer('late');
+  respond('late');
   assert.deepEqual(sent, []);
 });
 
 test('a question to this thread is answered here, once, and not after it was given up', () => {
-  let answer: (answer: unknown) => void = () => {};
+  let respond: (response: unknown) => void = () => {};
   let cancels = 0;
-  const { questions } = thread((_question, given) => {
-    answer = given;
+  const { requests } = thread((_request, given) => {
+    respond = given;
     return () => {
       cancels += 1;
     };
   });
-  const answers: unknown[] = [];
-  const first = questions.ask(0, { kind: 'barrier' }, (given) => answers.push(given));
-  answer(1);
+  const responses: unknown[] = [];
+  const first = requests.ask(0, { kind: 'barrier' }, (given) => responses.push(given));
+  respond(1);
   first.cancel();
-  const second = questions.ask(0, { kind: 'barrier' }, (given) => answers.push(given));
+  const second = requests.ask(0, { kind: 'barrier' }, (given) => responses.push(given));
   second.cancel();
-  answer(2);
-  assert.deepEqual([answers, cancels], [[1], 1]);
+  respond(2);
+  assert.deepEqual([responses, cancels], [[1], 1]);
 });
 
 test('a question that is too large is answered with nothing', () => {
-  const { questions } = thread(() => undefined, false);
-  const answers: unknown[] = [];
-  questions.ask(1, { kind: 'barrier' }, (answer) => answers.push(answer)).cancel();
-  assert.deepEqual(answers, [undefined]);
+  const { requests } = thread(() => undefined, false);
+  const responses: unknown[] = [];
+  requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response)).cancel();
+  assert.deepEqual(responses, [undefined]);
 });

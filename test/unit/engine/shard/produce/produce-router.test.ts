@@ -35,20 +35,20 @@ test('produce requests that wait for a disk leave credits for fetches', async ()
   const group = new ShardGroup(2, [topic], disk);
   const consumer = group.connect(0);
   const producers = Array.from({ length: ringLimitsFor(2).credits + 100 }, () => group.connect(0));
-  const answered = () => producers.filter((producer) => producer.answers().length === 1).length;
+  const onResponse = () => producers.filter((producer) => producer.respondsTo().length === 1).length;
   producers[0]!.send(produceFrame());
   await group.settle();
-  assert.equal(answered(), 1);
+  assert.equal(onResponse(), 1);
 
   kinds.add('write');
   for (const producer of producers) producer.send(produceFrame());
   await group.settle();
-  assert.equal(answered(), 0);
+  assert.equal(onResponse(), 0);
   consumer.send(fetchFrame());
   await group.settle();
-  const [answer] = consumer.answers();
-  assert.ok(answer !== undefined, 'the fetch is answered');
-  const { partitions } = decodeFetchResponse(new Reader(answer, 5), versions.fetch).responses[0]!;
+  const [response] = consumer.respondsTo();
+  assert.ok(response !== undefined, 'the fetch is answered');
+  const { partitions } = decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!;
   assert.deepEqual(
     partitions.map(({ errorCode, records }) => [errorCode, records!.length > 0]),
     [
@@ -60,7 +60,7 @@ test('produce requests that wait for a disk leave credits for fetches', async ()
   kinds.clear();
   for (const write of held) write();
   await group.settle();
-  assert.equal(answered(), producers.length);
+  assert.equal(onResponse(), producers.length);
 });
 
 test('requests that fill the memory are appended, although there is no room for lists of their batches', async () => {
@@ -85,6 +85,6 @@ test('requests that fill the memory are appended, although there is no room for 
   }
   for (const { client, last } of unfinished) client.send(last);
   await group.settle();
-  const answered = unfinished.filter(({ client }) => client.answers().length === 1);
-  assert.equal(answered.length, unfinished.length);
+  const responded = unfinished.filter(({ client }) => client.respondsTo().length === 1);
+  assert.equal(responded.length, unfinished.length);
 });

@@ -45,7 +45,7 @@ function world(coordinator: number | null) {
     ended,
     note: (name: string) => (result: StateResult) => ended.push(`${name} ${result.errorCode}`),
     /** Answers the oldest request, and returns it. */
-    answer(code = 0) {
+    respond(code = 0) {
       clock.advance(1000);
       const request = sent.shift()!;
       request.done(request.steps.map(() => stateResult(code)));
@@ -55,7 +55,7 @@ function world(coordinator: number | null) {
 }
 
 test('writes that wait together become one, and the calls of a share partition keep their order through retries', () => {
-  const { client, clock, state, ended, note, answer, sent } = world(here);
+  const { client, clock, state, ended, note, respond, sent } = world(here);
   client.write(keyOf(0), change(1), note('first'));
   clock.advance(0);
   client.write(keyOf(0), change(2), note('second'));
@@ -63,29 +63,34 @@ test('writes that wait together become one, and the calls of a share partition k
   client.write(keyOf(0), change(4, 1), note('of the next leader'));
   client.delete(keyOf(0), note('deletion'));
   state.coordinator = 2;
-  assert.deepEqual(answer(errorCode.NOT_COORDINATOR).steps, [{ op: 'write', key: keyOf(0), change: change(1) }]);
-  const again = answer();
+  assert.deepEqual(respond(errorCode.NOT_COORDINATOR).steps, [{ op: 'write', key: keyOf(0), change: change(1) }]);
+  const again = respond();
   assert.deepEqual([again.node, again.steps.length, sent.length], [2, 1, 0]);
   const both = { ...change(2), stateBatches: [...change(2).stateBatches, ...change(3).stateBatches] };
-  assert.deepEqual(answer(errorCode.FENCED_LEADER_EPOCH).steps, [{ op: 'write', key: keyOf(0), change: both }]);
-  answer();
-  answer();
+  assert.deepEqual(respond(errorCode.FENCED_LEADER_EPOCH).steps, [{ op: 'write', key: keyOf(0), change: both }]);
+  respond();
+  respond();
   assert.deepEqual(ended, ['first 0', 'second 74', 'third 74', 'of the next leader 0', 'deletion 0']);
 });
 
 test('another broker gets one request at a time for a group and an operation, with all that has gathered', () => {
-  const { client, clock, note, answer, sent } = world(2);
+  const { client, clock, note, respond, sent } = world(2);
   const partitionsOf = ({ steps }: (typeof sent)[number]) => steps.map(({ key }) => `${key.groupId}${key.partition}`);
   for (const key of [keyOf(0), keyOf(1), keyOf(2), keyOf(0, 'h')]) {
     client.write(key, change(1), note(''));
     clock.advance(1);
   }
   client.read(keyOf(3), 0, note(''));
-  assert.deepEqual([answer(), answer(), answer(), answer()].map(partitionsOf), [['g0'], ['h0'], ['g3'], ['g1', 'g2']]);
+  assert.deepEqual([respond(), respond(), respond(), respond()].map(partitionsOf), [
+    ['g0'],
+    ['h0'],
+    ['g3'],
+    ['g1', 'g2'],
+  ]);
 });
 
 test('the state topic is created when it is needed, and a call ends if there is no coordinator for long', () => {
-  const { client, clock, state, ended, note, answer } = world(null);
+  const { client, clock, state, ended, note, respond } = world(null);
   client.summary(keyOf(0), note('in vain'));
   clock.advance(29_000);
   assert.ok(state.creations > 0);
@@ -93,16 +98,16 @@ test('the state topic is created when it is needed, and a call ends if there is 
   client.summary(keyOf(0), note('later'));
   clock.advance(2000);
   state.coordinator = here;
-  answer();
+  respond();
   assert.deepEqual(ended, [`in vain ${errorCode.COORDINATOR_NOT_AVAILABLE}`, 'later 0']);
 });
 
 test('a coordinator that has not heard of a topic is asked again, unless the topic is gone', () => {
-  const { client, state, ended, note, answer } = world(2);
+  const { client, state, ended, note, respond } = world(2);
   client.initialize(keyOf(0), 1, -1, note('start'));
-  answer(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  respond(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   assert.deepEqual(ended, []);
   state.exists = false;
-  answer(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  respond(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   assert.deepEqual(ended, [`start ${errorCode.UNKNOWN_TOPIC_OR_PARTITION}`]);
 });

@@ -100,10 +100,11 @@ test('a dead letter goes to the leader of its topic on another broker, and count
     overridesOf: () => new Map(Object.entries(enabled)),
     createTopic: () => assert.fail('the topic exists'),
     calls: {
-      call: (node, codecs, request, answered) => {
+      call: (node, codecs, request, onResponse) => {
         asked.push([node, (request as { acks?: number }).acks]);
-        if (isReachable) void there.call<never>(codecs.apiKey, codecs.highestVersion, request as object).then(answered);
-        else answered(null);
+        if (isReachable)
+          void there.call<never>(codecs.apiKey, codecs.highestVersion, request as object).then(onResponse);
+        else onResponse(null);
       },
     },
   });

@@ -64,10 +64,10 @@ test('the limits of a fetch hold for all shards together, and a waiting fetch is
   assert.deepEqual(byPartition(await member.fetch(strict(6))), { 1: '0-3x1', 0: '0-1x1' });
   assert.deepEqual(byPartition(await member.fetch(strict(6))), { 0: '2-3x1' });
   for (const partition of [0, 1]) {
-    const answer = member.fetch(waiting);
+    const response = member.fetch(waiting);
     await world.pass(499);
     await world.produce(1, partition);
-    assert.deepEqual(byPartition(await answer), { [partition]: '4-4x1' });
+    assert.deepEqual(byPartition(await response), { [partition]: '4-4x1' });
   }
   const empty = member.fetch(waiting);
   await world.pass(500);
@@ -84,10 +84,10 @@ test('records that a second shard locks for an answered fetch come back without 
   await first.fetch();
   for (const partition of [0, 1]) await world.produce(1, partition);
   await first.fetch();
-  const answer = second.fetch({ ...waiting, ...strict(1) });
+  const response = second.fetch({ ...waiting, ...strict(1) });
   await world.pass(1);
   await first.acknowledge({ 0: [[0, 0, release]], 1: [[0, 0, release]] });
-  const [one, other] = [byPartition(await answer), byPartition(await second.fetch())];
+  const [one, other] = [byPartition(await response), byPartition(await second.fetch())];
   assert.deepEqual([Object.values(one), Object.values(other)], [['0-0x2'], ['0-0x2']]);
 });
 

@@ -77,12 +77,16 @@ test('markers that a silent broker has not answered go to the new leader at once
  * A marker was sent to broker 2, and then to broker 3, which leads the partition by now. Returns the brokers whose
  * answers the transaction needs before it is over.
  */
-function answersAwaited(transactionVersion: number): number[] {
+function responsesAwaited(transactionVersion: number): number[] {
   const { metadata } = new ShardGroup(1, [orders]);
   const clock = new SteppedClock();
   const asked = new Map<number, (response: object | null) => void>();
-  const call = (broker: number, _codecs: object, _request: object, answered: (response: object | null) => void): void =>
-    void asked.set(broker, answered);
+  const call = (
+    broker: number,
+    _codecs: object,
+    _request: object,
+    onResponse: (response: object | null) => void,
+  ): void => void asked.set(broker, onResponse);
   const writer = new MarkerWriter({
     nodeId: 1,
     clock,
@@ -115,6 +119,6 @@ function answersAwaited(transactionVersion: number): number[] {
 }
 
 test('a marker that could come late never ends the next transaction of its producer', () => {
-  assert.deepEqual(answersAwaited(0), [3, 2], 'the next one has the same epoch');
-  assert.deepEqual(answersAwaited(2), [3], 'the next one has a higher epoch');
+  assert.deepEqual(responsesAwaited(0), [3, 2], 'the next one has the same epoch');
+  assert.deepEqual(responsesAwaited(2), [3], 'the next one has a higher epoch');
 });

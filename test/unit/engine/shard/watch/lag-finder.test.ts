@@ -6,31 +6,26 @@ import { LagReports, oldestReportMs, shardWaitMs } from '#engine/metrics/lag-rep
 import { errorCode } from '#engine/protocol/errors.ts';
 import { positionsPerRequest, unreadTime } from '#engine/protocol/unread-times.ts';
 import { LagFinder, leaderWaitMs, longestGroupId, reportLifeMs } from '#engine/shard/watch/lag-finder.ts';
-import type { UnreadAnswer } from '#engine/shard/watch/local-unread.ts';
+import type { UnreadResponse } from '#engine/shard/watch/local-unread.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 /** Groups with so many partitions each, all at offset 3. */
-function finderOf(
-  sizes: readonly number[],
-  mostPositions: number,
-  leaderOf: (partition: number) => number,
-  name = 'g',
-) {
+function finderOf(sizes: readonly number[], maxPositions: number, leaderOf: (partition: number) => number, name = 'g') {
   const clock = new SteppedClock();
-  const asked: { leader: number; count: number; answer(each: UnreadAnswer): void }[] = [];
+  const asked: { leader: number; count: number; respond(each: UnreadResponse): void }[] = [];
   const reports: LagReport[] = [];
   const finder = new LagFinder({
     clock,
     slices: new Slices({ clock, defer: (run) => run() }),
-    mostPositions,
+    maxPositions,
     groups: () =>
       sizes.map((count, at) => {
         const positions = () => Array.from({ length: count }, (_, partition) => ({ topic: 't', partition, offset: 3 }));
         return { group: `${name}${at}`, isShare: false, members: 1, count, positions };
       }),
     leaderOf: ({ partition }) => leaderOf(partition),
-    ask: (leader, positions, answered) =>
-      asked.push({ leader, count: positions.length, answer: (each) => answered(positions.map(() => each)) }),
+    ask: (leader, positions, onResponse) =>
+      asked.push({ leader, count: positions.length, respond: (each) => onResponse(positions.map(() => each)) }),
   });
   return { clock, asked, reports, find: () => finder.find((report) => reports.push(report)) };
 }
@@ -38,11 +33,11 @@ function finderOf(
 test('a silent leader, one that refuses and a partition without one leave only their own partitions unknown', () => {
   const { clock, asked, reports, find } = finderOf([4], 10, (partition) => partition - 1);
   find();
-  asked[0].answer({ endOffset: 10, timestampMs: clock.wallMs() });
-  asked[1].answer(errorCode.NOT_LEADER_OR_FOLLOWER);
+  asked[0].respond({ endOffset: 10, timestampMs: clock.wallMs() });
+  asked[1].respond(errorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(reports.length, 0);
   clock.advance(leaderWaitMs);
-  asked[2].answer({ endOffset: 10, timestampMs: 0 });
+  asked[2].respond({ endOffset: 10, timestampMs: 0 });
   const lags = reports.map(({ groups }) => groups[0].partitions.map(({ records, seconds }) => [records, seconds]));
   assert.deepEqual(lags, [
     [
@@ -58,7 +53,7 @@ test('watchers that come meanwhile or soon after share one search', () => {
   const { clock, asked, reports, find } = finderOf([1], 10, () => 1);
   find();
   find();
-  asked[0].answer({ endOffset: 3, timestampMs: unreadTime.none });
+  asked[0].respond({ endOffset: 3, timestampMs: unreadTime.none });
   find();
   assert.deepEqual([asked.length, reports.length], [1, 3]);
   clock.advance(reportLifeMs);
@@ -70,7 +65,7 @@ test('a group that does not fit is left out as a whole, and a leader is asked in
   const { asked, reports, find } = finderOf([positionsPerRequest, 50, 5], positionsPerRequest + 10, () => 1);
   find();
   assert.equal(asked.length, 1);
-  for (const question of asked) question.answer({ endOffset: 4, timestampMs: unreadTime.unknown });
+  for (const request of asked) request.respond({ endOffset: 4, timestampMs: unreadTime.unknown });
   assert.deepEqual(
     asked.map(({ count }) => count),
     [positionsPerRequest, 5],
